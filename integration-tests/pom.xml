@@ -80,7 +80,7 @@
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
         </configuration>
         <executions>
-          <!-- Half of their time two cores have nothing to do: they wait for elections, leases and checks. Therefore two at a time. -->
+          <!-- Two tests at a time, because they spend half of their time waiting for elections and leases. -->
           <execution>
             <id>default-test</id>
             <configuration>

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  All that runs, in one jar. The JDK looks through every jar of the class path for each of a dozen services before a server serves, and for every class that
-  the class cache does not have: with 69 jars that was a quarter of the CPU of a start, and 8 MiB.
+  All classes in one jar. During a start, the JDK searches every jar of the class path for a dozen services, and for
+  each class that is not in the class cache. With separate jars, that takes a quarter of the CPU of a start, and 8 MiB.
 -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
           xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 http://maven.apache.org/xsd/assembly-2.2.0.xsd">

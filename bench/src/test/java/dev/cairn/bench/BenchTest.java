@@ -10,14 +10,14 @@ import picocli.CommandLine;
 /** Invalid selections are rejected before a server is started. */
 class BenchTest {
     private static String refusal(String... arguments) {
-        StringWriter said = new StringWriter();
-        CommandLine command = new CommandLine(new Bench()).setErr(new PrintWriter(said));
+        StringWriter output = new StringWriter();
+        CommandLine command = new CommandLine(new Bench()).setErr(new PrintWriter(output));
         String[] all = new String[arguments.length + 2];
         all[0] = "--ours=none";
         all[1] = "--oracle=none";
         System.arraycopy(arguments, 0, all, 2, arguments.length);
         assertThat(command.execute(all)).isEqualTo(CommandLine.ExitCode.USAGE);
-        return said.toString();
+        return output.toString();
     }
 
     @Test

@@ -145,7 +145,7 @@ class EtcdutlTest {
                             .success();
                 }
                 Command.run(Command.etcdctl(server, "compact", "9"), LIMIT).success();
-                String said = Command.run(Command.etcdctl(server, "endpoint", "hashkv", "-w", "json"), LIMIT)
+                String output = Command.run(Command.etcdctl(server, "endpoint", "hashkv", "-w", "json"), LIMIT)
                         .success();
                 String data = server.dataDirectory().toString();
                 for (String[] command : new String[][] {
@@ -156,7 +156,7 @@ class EtcdutlTest {
                     assertThat(refused.err()).contains("in use by");
                 }
                 server.terminate(LIMIT);
-                String hash = said.replaceAll("(?s).*\"hash\":(\\d+).*", "$1");
+                String hash = output.replaceAll("(?s).*\"hash\":(\\d+).*", "$1");
                 assertThat(ours("hashkv", data).success()).isEqualTo(hash + ", 21, 9\n");
             }
         }

@@ -123,9 +123,9 @@ class DeployFilesTest {
             ByteBuffer message = ByteBuffer.allocateDirect(100);
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> manager.recvFromDomainSocket(message, 0, message.capacity()) != null);
-            byte[] said = new byte["READY=1".length()];
-            message.get(0, said);
-            assertThat(new String(said, StandardCharsets.US_ASCII)).isEqualTo("READY=1");
+            byte[] received = new byte["READY=1".length()];
+            message.get(0, received);
+            assertThat(new String(received, StandardCharsets.US_ASCII)).isEqualTo("READY=1");
         } finally {
             manager.close();
         }

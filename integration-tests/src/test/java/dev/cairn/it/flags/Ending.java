@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
  * How a process ended that could not start.
  *
  * @param exit its exit code
- * @param said the lines that state the cause: the line before the usage, or message and error of the log
+ * @param causes the lines that state the cause: the line before the usage, or message and error of the log
  */
-record Ending(int exit, List<String> said) {
+record Ending(int exit, List<String> causes) {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Pattern MESSAGE =
             Pattern.compile("\"level\":\"(warn|fatal)\".*\"msg\":\"((?:[^\"\\\\]|\\\\.)*)\"");
@@ -43,7 +43,7 @@ record Ending(int exit, List<String> said) {
         if (!(CommandLine.read(arguments, environment) instanceof Outcome.Exit exit)) {
             return null;
         }
-        List<String> said = new ArrayList<>(causes(exit.stderr()));
+        List<String> causes = new ArrayList<>(causes(exit.stderr()));
         for (Notice notice : exit.notices()) {
             String error = notice.fields().stream()
                     .filter(field -> field.key().equals("error"))
@@ -51,27 +51,27 @@ record Ending(int exit, List<String> said) {
                     .findFirst()
                     .orElse("");
             if (notice.severity() != Notice.Severity.INFO && !error.isEmpty()) {
-                said.add(notice.message() + error);
+                causes.add(notice.message() + error);
             }
         }
-        return new Ending(exit.status(), said);
+        return new Ending(exit.status(), causes);
     }
 
     private static List<String> causes(String standardError) {
-        List<String> said = new ArrayList<>();
+        List<String> causes = new ArrayList<>();
         for (String line : standardError.lines().toList()) {
             if (!line.startsWith("{")) {
                 // Followed by the usage or a stack trace.
-                said.add(line);
+                causes.add(line);
                 break;
             }
             Matcher message = MESSAGE.matcher(line);
             Matcher error = ERROR.matcher(line);
             if (message.find() && error.find()) {
-                said.add(message.group(2) + ": " + unescaped(error.group(1)));
+                causes.add(message.group(2) + ": " + unescaped(error.group(1)));
             }
         }
-        return said;
+        return causes;
     }
 
     private static String unescaped(String json) {

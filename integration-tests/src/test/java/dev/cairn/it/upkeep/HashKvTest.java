@@ -85,17 +85,17 @@ class HashKvTest {
         }
         for (long revision : revisions) {
             Function<Client, List<Object>> ask = client -> {
-                List<Object> said = new ArrayList<>();
+                List<Object> fields = new ArrayList<>();
                 try {
                     HashKVResponse hash = client.hashKv(revision);
-                    said.add(hash.getHash());
-                    said.add(hash.getCompactRevision());
-                    said.add(hash.getHashRevision());
-                    said.add(hash.getHeader().getRevision());
+                    fields.add(hash.getHash());
+                    fields.add(hash.getCompactRevision());
+                    fields.add(hash.getHashRevision());
+                    fields.add(hash.getHeader().getRevision());
                 } catch (StatusRuntimeException e) {
-                    said.add(e.getMessage());
+                    fields.add(e.getMessage());
                 }
-                return said;
+                return fields;
             };
             assertThat(ask.apply(one))
                     .as(

@@ -239,9 +239,9 @@ final class EchoServer implements AutoCloseable {
                 .addMethod(FAIL, ServerCalls.asyncUnaryCall((request, call) -> {
                     Metadata trailers = new Metadata();
                     trailers.put(Metadata.Key.of("detail-bin", Metadata.BINARY_BYTE_MARSHALLER), new byte[] {0, -1, 7});
-                    String[] said = new String(request, StandardCharsets.UTF_8).split(" ", 2);
+                    String[] words = new String(request, StandardCharsets.UTF_8).split(" ", 2);
                     Status status =
-                            Status.fromCode(Status.Code.valueOf(said[0])).withDescription(said[1]);
+                            Status.fromCode(Status.Code.valueOf(words[0])).withDescription(words[1]);
                     call.onError(status.asRuntimeException(trailers));
                 }))
                 .addMethod(THROW, ServerCalls.asyncUnaryCall((request, call) -> {
@@ -257,15 +257,15 @@ final class EchoServer implements AutoCloseable {
     private void count(byte[] request, StreamObserver<byte[]> observer) {
         ServerCallStreamObserver<byte[]> call = (ServerCallStreamObserver<byte[]>) observer;
         int wanted = Integer.parseInt(new String(request, StandardCharsets.UTF_8));
-        AtomicInteger said = new AtomicInteger();
+        AtomicInteger sentCount = new AtomicInteger();
         call.setOnCancelHandler(cancelled::incrementAndGet);
         call.setOnReadyHandler(() -> {
-            while (call.isReady() && said.get() < wanted) {
+            while (call.isReady() && sentCount.get() < wanted) {
                 byte[] message = new byte[COUNTED_BYTES];
-                message[0] = (byte) said.getAndIncrement();
+                message[0] = (byte) sentCount.getAndIncrement();
                 counted.incrementAndGet();
                 call.onNext(message);
-                if (said.get() == wanted) {
+                if (sentCount.get() == wanted) {
                     call.onCompleted();
                 }
             }

@@ -60,9 +60,9 @@ class HttpRequestHandlerTest {
                 writeMore(response);
                 return;
             }
-            String said = request.method() + " " + request.target() + " "
+            String summary = request.method() + " " + request.target() + " "
                     + request.headers().get("host") + " " + request.body().length;
-            response.write(said.getBytes(StandardCharsets.US_ASCII));
+            response.write(summary.getBytes(StandardCharsets.US_ASCII));
             response.complete();
         }
 

@@ -76,15 +76,15 @@ final class RawClient implements AutoCloseable {
 
     /** Reads until a GOAWAY frame and returns its error code. */
     int awaitGoAway() throws IOException {
-        String said = await(Http2.GOAWAY);
-        assertThat(said).as("no farewell").isNotEqualTo("end");
-        return Integer.parseInt(said.substring(2 + 8, 2 + 16), 16);
+        String frame = await(Http2.GOAWAY);
+        assertThat(frame).as("no farewell").isNotEqualTo("end");
+        return Integer.parseInt(frame.substring(2 + 8, 2 + 16), 16);
     }
 
     int awaitReset() throws IOException {
-        String said = await(Http2.RST_STREAM);
-        assertThat(said).as("no reset").isNotEqualTo("end");
-        return Integer.parseInt(said.substring(said.indexOf(':') + 1), 16);
+        String frame = await(Http2.RST_STREAM);
+        assertThat(frame).as("no reset").isNotEqualTo("end");
+        return Integer.parseInt(frame.substring(frame.indexOf(':') + 1), 16);
     }
 
     @Override

@@ -18,7 +18,7 @@ final class Ending {
     }
 
     /** Ends with a message on standard output, where etcd prints some of its errors. */
-    static int said(String reason) {
+    static int withOutput(String reason) {
         System.out.print(reason);
         System.out.flush();
         return FAILURE;

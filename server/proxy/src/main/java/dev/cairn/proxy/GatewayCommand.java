@@ -87,7 +87,7 @@ public final class GatewayCommand implements Subcommand {
                 String place = HostPort.withoutScheme(endpoint);
                 HostPort parsed = HostPort.parse(place);
                 if (parsed == null) {
-                    return Ending.said("error parsing endpoint \"" + place + '"');
+                    return Ending.withOutput("error parsing endpoint \"" + place + '"');
                 }
                 backends.add(new Backend(parsed.host(), parsed.number(), 0, 0));
             }
@@ -95,25 +95,25 @@ public final class GatewayCommand implements Subcommand {
         String listen = values.text("listen-addr");
         HostPort own = HostPort.parse(listen);
         if (own == null) {
-            return Ending.said("failed to validate listen address: " + listen + "\n");
+            return Ending.withOutput("failed to validate listen address: " + listen + "\n");
         }
         Set<InetAddress> ownAddresses;
         try {
             ownAddresses = addresses(own.host());
         } catch (UnknownNameException e) {
-            return Ending.said("failed to resolve listen host: " + own.host() + "\n");
+            return Ending.withOutput("failed to resolve listen host: " + own.host() + "\n");
         }
         for (Backend backend : backends) {
             Set<InetAddress> at;
             try {
                 at = addresses(backend.host());
             } catch (UnknownNameException e) {
-                return Ending.said("failed to resolve endpoint host: " + backend.host() + "\n");
+                return Ending.withOutput("failed to resolve endpoint host: " + backend.host() + "\n");
             }
             if (Integer.toString(backend.port()).equals(own.port())) {
                 for (InetAddress address : at) {
                     if (ownAddresses.contains(address)) {
-                        return Ending.said("SRV or endpoint (" + backend.host() + ":" + backend.port() + "->"
+                        return Ending.withOutput("SRV or endpoint (" + backend.host() + ":" + backend.port() + "->"
                                 + address.getHostAddress() + ":" + backend.port()
                                 + ") should not resolve to the gateway listen addr (" + listen + ")\n");
                     }
@@ -121,7 +121,7 @@ public final class GatewayCommand implements Subcommand {
             }
         }
         if (backends.isEmpty()) {
-            return Ending.said("no endpoints found\n");
+            return Ending.withOutput("no endpoints found\n");
         }
         return serve(new InetSocketAddress(ownAddresses.iterator().next(), own.number()), backends, values);
     }
