@@ -472,6 +472,11 @@ public final class Lessor implements LeaseAttachments {
         return rows.stream().mapToLong(Row::id).toArray();
     }
 
+    /** The ids of all leases in no particular order, which takes less time and memory than {@link #leases}. */
+    public long[] unsortedLeases() {
+        return leases.keySet().stream().mapToLong(Long::longValue).toArray();
+    }
+
     /** The number of leases. */
     public int size() {
         return leases.size();

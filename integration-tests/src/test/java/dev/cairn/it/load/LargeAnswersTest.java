@@ -13,6 +13,7 @@ import dev.cairn.proto.etcdserverpb.HashRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -33,7 +34,9 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -284,6 +287,52 @@ class LargeAnswersTest {
             server.start();
         } finally {
             callers.shutdownNow();
+        }
+    }
+
+    @Test
+    void shouldOutliveListsOfManyLeases() throws Exception {
+        int leases = 200_000;
+        ExecutorService callers = Executors.newFixedThreadPool(AT_A_TIME);
+        try (ServerProcess server =
+                ServerProcess.prepare(Programs.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", HEAP))) {
+            server.start();
+            ManagedChannel other = NettyChannelBuilder.forTarget(server.target())
+                    .usePlaintext()
+                    .build();
+            try {
+                grant(other, leases);
+                LeaseLeasesRequest request = LeaseLeasesRequest.getDefaultInstance();
+                Call list = grpc(server, LeaseGrpc.getLeaseLeasesMethod(), request);
+                run(callers, other, "leases", Map.entry(list, 10L * leases), 4 * AT_A_TIME);
+                Call json = http(server, "POST", "/v3/lease/leases", "{}");
+                run(callers, other, "leases, JSON", Map.entry(json, 20L * leases), AT_A_TIME);
+
+                // This call would be refused if the earlier ones had kept their memory.
+                assertThat(LeaseGrpc.newBlockingStub(other).leaseLeases(request).getLeasesList().stream()
+                                .mapToLong(lease -> lease.getID())
+                                .distinct()
+                                .count())
+                        .isEqualTo(leases);
+            } finally {
+                other.shutdownNow();
+            }
+        } finally {
+            callers.shutdownNow();
+        }
+    }
+
+    private static void grant(ManagedChannel channel, int leases) throws Exception {
+        LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(3600).build();
+        Deque<Future<?>> pending = new ArrayDeque<>();
+        for (int i = 0; i < leases; i++) {
+            pending.add(LeaseGrpc.newFutureStub(channel).leaseGrant(request));
+            if (pending.size() > 500) {
+                pending.remove().get();
+            }
+        }
+        for (Future<?> grant : pending) {
+            grant.get();
         }
     }
 }

@@ -116,7 +116,7 @@ final class Authentication {
 
             @Override
             public long[] leases() {
-                return lessor.leases();
+                return lessor.unsortedLeases();
             }
         };
     }

@@ -48,7 +48,8 @@ record StoreServices(ServerServiceDefinition kv, ServerServiceDefinition watch, 
                                 core.admission,
                                 core.headers,
                                 access,
-                                core.ids::next)
+                                core.ids::next,
+                                readers)
                         .bind());
     }
 }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConcatenatedStream extends EncodedStream {
     private final List<ByteString> parts;
+    private final Runnable onClose;
 
     // The next byte to send: the index of its part, and the number of bytes of that part already sent. The part is read
     // from the list only once, because the list may create it on demand.
@@ -22,8 +23,14 @@ final class ConcatenatedStream extends EncodedStream {
 
     /** @param size of all parts together, in bytes */
     ConcatenatedStream(List<ByteString> parts, int size) {
+        this(parts, size, () -> {});
+    }
+
+    /** @param onClose releases what the parts hold; must be idempotent */
+    ConcatenatedStream(List<ByteString> parts, int size, Runnable onClose) {
         super(size);
         this.parts = parts;
+        this.onClose = onClose;
     }
 
     @Override
@@ -46,6 +53,12 @@ final class ConcatenatedStream extends EncodedStream {
         for (; part < parts.size(); next()) {
             rest().writeTo(target);
         }
+    }
+
+    @Override
+    public void close() {
+        super.close();
+        onClose.run();
     }
 
     private ByteString rest() {

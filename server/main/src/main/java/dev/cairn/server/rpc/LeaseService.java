@@ -8,6 +8,7 @@ import dev.cairn.failpoint.FailPoint;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.TimeToLive;
+import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
@@ -15,7 +16,6 @@ import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
-import dev.cairn.proto.etcdserverpb.LeaseLeasesResponse;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -32,6 +32,7 @@ import dev.cairn.server.api.ReadGate;
 import dev.cairn.server.api.WriteAdmission;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -43,7 +44,10 @@ import org.jspecify.annotations.Nullable;
  * {@code etcdserverpb.Lease}. Grants and revocations go through the log; renewals only change a time in the leader's
  * memory. Thread-safe; no call blocks.
  */
-public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+public final class LeaseService {
+    /** Sorting more leases than this would delay the other calls of the event loop. */
+    private static final int LISTED_INLINE_MAX = 1000;
+
     private final Lessor lessor;
     private final AttachedKeys attachedKeys;
     private final LeaseRenewals renewals;
@@ -54,11 +58,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final ResponseHeaders headers;
     private final Access access;
     private final LongSupplier ids;
+    private final Executor readers;
 
     /**
      * @param renewals of the same lessor
      * @param leader handles requests if this member's own lessor is not the primary
      * @param ids generates candidates for the IDs of leases whose clients leave the choice to the server
+     * @param readers runs long reads
      */
     public LeaseService(
             Lessor lessor,
@@ -69,7 +75,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             WriteAdmission admission,
             ResponseHeaders headers,
             Access access,
-            LongSupplier ids) {
+            LongSupplier ids,
+            Executor readers) {
         this.lessor = lessor;
         this.attachedKeys = AttachedKeys.of(lessor);
         this.renewals = renewals;
@@ -80,15 +87,23 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         this.headers = headers;
         this.access = access;
         this.ids = ids;
+        this.readers = readers;
     }
 
     /** Creates the service definition. */
     public ServerServiceDefinition bind() {
-        return TimeToLiveMarshaller.bind(bindService());
+        return ServerServiceDefinition.builder(ServiceDefinitions.describe(
+                        LeaseGrpc.getServiceDescriptor(), TimeToLiveMarshaller.METHOD, LeaseListAnswer.METHOD))
+                .addMethod(LeaseGrpc.getLeaseGrantMethod(), ServerCalls.asyncUnaryCall(this::leaseGrant))
+                .addMethod(LeaseGrpc.getLeaseRevokeMethod(), ServerCalls.asyncUnaryCall(this::leaseRevoke))
+                .addMethod(
+                        LeaseGrpc.getLeaseKeepAliveMethod(), ServerCalls.asyncBidiStreamingCall(this::leaseKeepAlive))
+                .addMethod(TimeToLiveMarshaller.METHOD, ServerCalls.asyncUnaryCall(this::leaseTimeToLive))
+                .addMethod(LeaseListAnswer.METHOD, ServerCalls.asyncUnaryCall(this::leaseLeases))
+                .build();
     }
 
-    @Override
-    public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> call) {
+    void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> call) {
         LeaseGrantRequest chosen = request.getID() != Lessor.NO_LEASE
                 ? request
                 : request.toBuilder().setID(lessor.freeId(ids)).build();
@@ -107,8 +122,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         proposer.propose(proposal, Calls.answering(call, answer));
     }
 
-    @Override
-    public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> call) {
+    void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> call) {
         Function<MessageLite, LeaseRevokeResponse> answer = applied -> {
             LeaseRevokeResponse response = (LeaseRevokeResponse) applied;
             return response.toBuilder()
@@ -118,15 +132,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         proposer.propose(InternalRaftRequest.newBuilder().setLeaseRevoke(request), Calls.answering(call, answer));
     }
 
-    @Override
-    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> call) {
+    StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> call) {
         return new KeepAliveCall(
                 lessor, leader, renewals, proposer, headers, access, (ServerCallStreamObserver<LeaseKeepAliveResponse>)
                         call);
     }
 
-    @Override
-    public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {
+    void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {
         Credentials caller = Caller.current().credentials();
         Completion<LeaseTimeToLiveResponse> completion = Calls.answering(call, Function.identity());
         reads.await(completion.after(index -> {
@@ -167,10 +179,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         }
     }
 
-    @Override
-    public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> call) {
+    void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseListAnswer> call) {
         Credentials caller = Caller.current().credentials();
-        Completion<AuthInfo> permitted = Calls.answering(call, who -> leases());
+        Completion<AuthInfo> permitted = new Calls.Forwarding<>(call) {
+            @Override
+            public void complete(AuthInfo who) {
+                Calls.runOn(lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers, call, () -> list(call));
+            }
+        };
         if (!lessor.isPrimary() || lessor.isCertainlyPrimary(System.nanoTime())) {
             access.check(Operation.LEASE_LEASES, request, caller, permitted);
             return;
@@ -179,12 +195,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         reads.await(permitted.after(index -> access.check(Operation.LEASE_LEASES, request, caller, permitted)));
     }
 
-    private LeaseLeasesResponse leases() {
-        LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(headers.current());
-        for (long id : lessor.leases()) {
-            response.addLeasesBuilder().setID(id);
+    private void list(StreamObserver<LeaseListAnswer> call) {
+        try {
+            Calls.answer(call, LeaseListAnswer.of(headers.current(), lessor));
+        } catch (KvException e) {
+            Calls.refuse(call, EtcdError.ANSWER_TOO_LARGE);
         }
-        return response.build();
     }
 
     /** The answer from this member's state; null when keys are requested and not attached yet. */

@@ -7,8 +7,6 @@ import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -26,27 +24,11 @@ final class TimeToLiveMarshaller implements MethodDescriptor.Marshaller<LeaseTim
     private static final MethodDescriptor<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> GENERATED =
             LeaseGrpc.getLeaseTimeToLiveMethod();
 
-    private TimeToLiveMarshaller() {}
+    static final MethodDescriptor<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> METHOD = GENERATED.toBuilder(
+                    GENERATED.getRequestMarshaller(), new TimeToLiveMarshaller())
+            .build();
 
-    /** Sets this marshaller for the responses of the lease service. */
-    static ServerServiceDefinition bind(ServerServiceDefinition service) {
-        MethodDescriptor<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> method = GENERATED.toBuilder(
-                        GENERATED.getRequestMarshaller(), new TimeToLiveMarshaller())
-                .build();
-        ServerServiceDefinition.Builder bound =
-                ServerServiceDefinition.builder(ServiceDefinitions.describe(service.getServiceDescriptor(), method));
-        service.getMethods().forEach(each -> {
-            if (each.getMethodDescriptor().getFullMethodName().equals(method.getFullMethodName())) {
-                @SuppressWarnings("unchecked") // The handler belongs to the generated method, whose types these are.
-                var handler = (ServerCallHandler<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>)
-                        each.getServerCallHandler();
-                bound.addMethod(method, handler);
-            } else {
-                bound.addMethod(each);
-            }
-        });
-        return bound.build();
-    }
+    private TimeToLiveMarshaller() {}
 
     @Override
     public InputStream stream(LeaseTimeToLiveResponse response) {

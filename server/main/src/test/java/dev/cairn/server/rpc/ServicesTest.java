@@ -52,6 +52,7 @@ import dev.cairn.server.membership.PeerActivity;
 import dev.cairn.server.membership.RaftGroup;
 import dev.cairn.server.membership.Reconfiguration;
 import dev.cairn.server.version.Downgrades;
+import io.grpc.BindableService;
 import java.time.Clock;
 import java.util.List;
 import java.util.TreeMap;
@@ -111,7 +112,7 @@ class ServicesTest {
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
         lessor.promote(System.nanoTime(), 0);
         lessor.grant(LEASE, 60, System.nanoTime());
-        LeaseService leases = leases(lessor);
+        BindableService leases = leases(lessor)::bind;
         LeaseKeepAliveRequest renewal =
                 LeaseKeepAliveRequest.newBuilder().setID(LEASE).build();
         LeaseTimeToLiveRequest question =
@@ -192,7 +193,8 @@ class ServicesTest {
                 proposal -> null,
                 headers,
                 withoutAuthentication(),
-                () -> 1);
+                () -> 1,
+                Runnable::run);
     }
 
     @Test
@@ -204,7 +206,7 @@ class ServicesTest {
         LeaseTimeToLiveRequest question =
                 LeaseTimeToLiveRequest.newBuilder().setID(LEASE).build();
         LeaseTimeToLiveRequest withKeys = question.toBuilder().setKeys(true).build();
-        LeaseService leases = leases(lessor);
+        BindableService leases = leases(lessor)::bind;
         assertThat(CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), question)
                         .responses())
                 .as("who asks for no keys does not wait")

@@ -3,11 +3,8 @@ package dev.cairn.server.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.io.InputStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,16 +22,8 @@ class TimeToLiveMarshallerTest {
         for (int i = 0; i < keys; i++) {
             response.addKeys(ByteString.copyFromUtf8("k".repeat(i % 300) + i));
         }
-        try (InputStream written = method().streamResponse(response.build())) {
+        try (InputStream written = TimeToLiveMarshaller.METHOD.streamResponse(response.build())) {
             assertThat(written.readAllBytes()).isEqualTo(response.build().toByteArray());
         }
-    }
-
-    @SuppressWarnings("unchecked")
-    private static MethodDescriptor<?, Object> method() {
-        ServerServiceDefinition bound = TimeToLiveMarshaller.bind(new LeaseGrpc.LeaseImplBase() {}.bindService());
-        return (MethodDescriptor<?, Object>)
-                bound.getMethod(LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName())
-                        .getMethodDescriptor();
     }
 }
