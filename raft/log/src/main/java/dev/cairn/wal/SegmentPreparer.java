@@ -16,10 +16,19 @@ import org.jspecify.annotations.Nullable;
  * segment is prepared when the current one is half full, so that an idle member does not write 64 MB for nothing. If
  * the helper has not started to prepare a segment when it is needed, the log's thread does it. If the helper has not
  * filled the current segment in time, syncs are slower.
+ *
+ * <p>Zeros double the bytes that the log writes, and save each sync the same time however much it writes. So they are
+ * written only while batches are small.
  */
 final class SegmentPreparer implements AutoCloseable {
     /** The bytes of zeros to keep after the last record in the current segment. */
     private static final long AHEAD_BYTES = 8 << 20;
+
+    /** From this average size of a batch on, zeros cost the disk more than the metadata of a growing file. */
+    private static final long LARGE_BATCH_BYTES = 8 << 10;
+
+    /** The average covers about this many batches. */
+    private static final int AVERAGED_BATCHES = 64;
 
     private final Path directory;
     private final WalOptions options;
@@ -36,30 +45,33 @@ final class SegmentPreparer implements AutoCloseable {
     private volatile boolean fillFailed;
 
     private @Nullable FutureTask<SegmentFile> next;
+    private long averageBatchBytes;
 
     SegmentPreparer(Path directory, WalOptions options) {
         this.directory = directory;
         this.options = options;
     }
 
+    /** Counts a batch of entries. */
+    void appended(long bytes) {
+        averageBatchBytes += (bytes - averageBatchBytes) / AVERAGED_BATCHES;
+    }
+
     /** The offset up to which a segment is to be filled if the log ends at {@code end}. */
-    static long fillTarget(long end, long segmentBytes) {
-        return Math.min(segmentBytes, end + AHEAD_BYTES);
+    private long fillTarget(long end) {
+        return averageBatchBytes >= LARGE_BATCH_BYTES ? end : Math.min(options.segmentBytes, end + AHEAD_BYTES);
     }
 
     /** Starts the tasks that are due. */
     void keepAhead(SegmentFile current, long end, long nextSequence) {
-        if (!filling
-                && !fillFailed
-                && current.filled() < fillTarget(end, options.segmentBytes)
-                && current.filled() - end < AHEAD_BYTES / 2) {
+        long target = fillTarget(end);
+        if (!filling && !fillFailed && current.filled() < target && current.filled() - end < AHEAD_BYTES / 2) {
             filling = true;
-            long target = fillTarget(end, options.segmentBytes);
             submit(() -> fill(current, target));
         }
         if (next == null && end >= options.segmentBytes / 2) {
-            FutureTask<SegmentFile> task =
-                    new FutureTask<>(() -> prepare(nextSequence, fillTarget(0, options.segmentBytes)));
+            long filled = fillTarget(0);
+            FutureTask<SegmentFile> task = new FutureTask<>(() -> prepare(nextSequence, filled));
             next = task;
             submit(task);
         }
@@ -71,7 +83,7 @@ final class SegmentPreparer implements AutoCloseable {
         next = null;
         fillFailed = false;
         if (task == null) {
-            return prepare(sequence, fillTarget(0, options.segmentBytes));
+            return prepare(sequence, fillTarget(0));
         }
         // Does nothing if the helper has already started the task.
         task.run();

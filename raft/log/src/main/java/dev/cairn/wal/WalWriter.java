@@ -181,6 +181,7 @@ public final class WalWriter implements AutoCloseable {
     public boolean append(List<Entry> entries, HardState state) throws IOException {
         check();
         checkBatch(entries, state);
+        long start = appender.end();
         try {
             for (int i = 0; i < entries.size(); i++) {
                 appender.entry(entries.get(i));
@@ -188,6 +189,7 @@ public final class WalWriter implements AutoCloseable {
             if (!entries.isEmpty()) {
                 lastIndex = entries.get(entries.size() - 1).index();
                 entriesUnsynced = true;
+                preparer.appended(appender.end() - start);
             }
             boolean mustSync = !entries.isEmpty();
             if (!state.isEmpty()) {

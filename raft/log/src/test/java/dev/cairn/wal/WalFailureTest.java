@@ -87,6 +87,29 @@ class WalFailureTest {
     }
 
     @Test
+    void shouldWriteZerosAheadOfSmallBatchesOnly() throws IOException {
+        try (WalWriter writer = WalWriter.create(
+                temp.resolve("wal"),
+                Logs.METADATA,
+                options.withSegmentBytes(1 << 20).withoutSync())) {
+            amplification(writer, 50_000);
+            assertThat(amplification(writer, 50_000)).isLessThan(1.05);
+            assertThat(amplification(writer, 1000)).isGreaterThan(1.7);
+        }
+    }
+
+    /** The bytes written for each byte of 5 MB that are appended in batches of this size. */
+    private double amplification(WalWriter writer, int batchBytes) throws IOException {
+        int total = 5_000_000;
+        long before = disk.bytesLeft;
+        for (int i = 0; i < total / batchBytes; i++) {
+            writer.append(List.of(Logs.entry(1, writer.lastIndex() + 1, "x".repeat(batchBytes))), Logs.state(1, 0));
+            writer.sync();
+        }
+        return (double) (before - disk.bytesLeft) / total;
+    }
+
+    @Test
     void shouldLeaveNoLogWhenCreationFails() throws IOException {
         disk.bytesLeft = 100;
         assertThatThrownBy(() -> WalWriter.create(temp.resolve("wal"), Logs.METADATA, options))
