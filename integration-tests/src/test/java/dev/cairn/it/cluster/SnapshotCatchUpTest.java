@@ -101,6 +101,18 @@ class SnapshotCatchUpTest {
         }
     }
 
+    @Test
+    void shouldNeedNoSnapshotAfterAShortAbsenceByDefault() throws Exception {
+        try (Group group = Group.found(directory, Group.ours(), Group.real(), Group.ours())) {
+            group.makeLeader(0);
+            group.member(2).kill();
+            group.client(0).putMany("missed-", 8000);
+            group.start(2);
+            group.awaitEqualStores();
+            assertThat(group.member(2).log()).doesNotContain(RECEIVING);
+        }
+    }
+
     /** Our member is killed at random times between the arrival of the snapshot and the end of its installation. */
     @Test
     void shouldComeBackFromKillsWhileItCatchesUp() throws Exception {

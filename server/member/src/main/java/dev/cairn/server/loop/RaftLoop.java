@@ -48,18 +48,6 @@ public final class RaftLoop implements Duty {
 
     private static final long ROUND_BYTES_MAX = 8L << 20;
 
-    /** How many applied entries may gather in memory before the next compaction. */
-    private static final long COMPACT_EVERY_ENTRIES = 1000;
-
-    /** The most memory for entries kept for slow followers. Followers that need older entries receive a snapshot. */
-    private static final long RETAINED_BYTES_MAX = HeapShare.QUEUE_BYTES_MAX;
-
-    /**
-     * The same limit for a member without peers, where these entries are never requested. A thousand large entries
-     * would outlive the young generation of the heap.
-     */
-    private static final long ALONE_BYTES_MAX = 2L << 20;
-
     /** The components that the loop drives or feeds. */
     public record Parts(
             StatusBoard status,
@@ -77,14 +65,11 @@ public final class RaftLoop implements Duty {
     private final MemoryRaftStorage storage;
     private final Parts parts;
     private final long tickNanos;
-    private final long retainedEntries;
-    private final long compactEvery;
+    private final LogRetention retention;
     private long nextTickNanos;
     private SoftState softState = new SoftState(0, RaftRole.FOLLOWER);
     private HardState hardState;
     private ConfState confState;
-    private long compactedTo;
-    private final LogPins holds;
 
     /** The index of the last snapshot from a leader. It already includes the configuration changes up to there. */
     private long restoredTo;
@@ -115,9 +100,8 @@ public final class RaftLoop implements Duty {
             long retainedEntries,
             LogPins holds,
             long nowNanos) {
-        this.holds = holds;
-        this.retainedEntries = retainedEntries;
-        this.compactEvery = Math.max(1, Math.min(retainedEntries, COMPACT_EVERY_ENTRIES));
+        this.retention = new LogRetention(
+                storage, retainedEntries, holds, () -> raft.status().progress().values());
         this.memberId = memberId;
         this.raft = raft;
         this.storage = storage;
@@ -182,7 +166,7 @@ public final class RaftLoop implements Duty {
                 if (!parts.status().isSoloLeader()) {
                     publishSolo();
                 }
-                compactMemory(lastIndex(applied.batch()), nowNanos);
+                retention.onApplied(lastIndex(applied.batch()), confState, nowNanos);
                 parts.reads().applied(parts.apply().appliedIndex());
             }
         }
@@ -229,7 +213,7 @@ public final class RaftLoop implements Duty {
         FailPoint.RAFT_BEFORE_APPLY_SNAP.hit();
         storage.applySnapshot(new Snapshot(ByteString.EMPTY, metadata));
         FailPoint.RAFT_AFTER_APPLY_SNAP.hit();
-        compactedTo = metadata.index();
+        retention.onRestored(metadata.index());
     }
 
     private int takeMessages() {
@@ -264,13 +248,8 @@ public final class RaftLoop implements Duty {
      */
     private boolean isBehind() {
         return parts.log().isBehind()
-                || logBytes() > HeapShare.LOG_BYTES_MAX
+                || retention.bytes() > HeapShare.LOG_BYTES_MAX
                         && hardState.commit() > parts.apply().appliedIndex();
-    }
-
-    /** The approximate size of the log in memory. */
-    private long logBytes() {
-        return storage.bytes() + HeapShare.ENTRY_BYTES * (storage.lastIndex() - storage.firstIndex() + 1);
     }
 
     private int tick(long nowNanos) {
@@ -426,32 +405,6 @@ public final class RaftLoop implements Duty {
             return storage.lastIndex() >= applied && storage.term(applied) == hardState.term();
         } catch (StorageException e) {
             return false;
-        }
-    }
-
-    /**
-     * Drops applied entries from memory. A member without peers drops all of them. Otherwise the newest stay for slow
-     * followers; followers that need older ones receive a snapshot.
-     */
-    private void compactMemory(long applied, long nowNanos) {
-        boolean alone = confState.voters().size() + confState.learners().size() == 1;
-        boolean due = applied - compactedTo >= compactEvery;
-        long bytesMax = alone ? ALONE_BYTES_MAX : RETAINED_BYTES_MAX;
-        if (!due && logBytes() <= bytesMax) {
-            // The usual case after a batch. It avoids taking the lock of the holds.
-            return;
-        }
-        long needed = holds.least(nowNanos);
-        boolean tooBig = logBytes() > (needed < applied ? HeapShare.HELD_BYTES_MAX : bytesMax);
-        if (!due && !tooBig) {
-            return;
-        }
-        compactedTo = applied;
-        // The storage needs a snapshot at this index before it drops the entries.
-        storage.createSnapshot(applied, confState, ByteString.EMPTY);
-        long upTo = alone || tooBig ? applied : Math.min(applied - retainedEntries, needed);
-        if (upTo >= storage.firstIndex()) {
-            storage.compact(upTo);
         }
     }
 }
