@@ -5,6 +5,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * number and sees the changes up to it. So it sees a committed state, no matter what is written meanwhile. It must have
  * obtained the number through a volatile read that follows the changes.
  *
- * <p><b>Layout.</b> A skip list. Nodes, keys and values are in large arrays of primitives, so that a million entries
- * are a few hundred objects for the garbage collector. References are positions in these arrays.
+ * <p><b>Layout.</b> A skip list, and a hash table of its nodes. Nodes, keys and values are in large arrays of
+ * primitives, so that a million entries are a few thousand objects for the garbage collector. References are positions
+ * in these arrays.
  *
  * <pre>
  * node    in {@code nodes}: key | newest change | next node on level 0 | ... on level 1 | ...
@@ -50,8 +52,11 @@ final class MemTable {
     /** No change. The first byte is not used, so that no change is there. */
     private static final int NONE = 0;
 
-    /** The size of the filter in bits per byte of the expected size; an entry takes some 64 bytes. */
-    private static final int FILTER_SHIFT = 3;
+    /** An entry takes some 64 bytes, so half of the slots are used at the expected size. */
+    private static final int BYTES_PER_SLOT = 32;
+
+    /** A key that finds no free slot among this many is only in the skip list, so collisions cost a bounded time. */
+    private static final int PROBES_MAX = 8;
 
     private static final VarHandle LINK = MethodHandles.arrayElementVarHandle(int[].class);
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
@@ -66,10 +71,12 @@ final class MemTable {
     private volatile byte[][] bytes = {new byte[CHUNK]};
 
     /**
-     * One bit for the hash of each key. Most lookups of keys that are not in the table end here. Bits are set without
-     * synchronization: a reader that is entitled to a change sees its bit.
+     * Nodes by the hash of their keys, with linear probing; {@link #HEAD} is a free slot. Allocated
+     * with the first key.
      */
-    private final long[] filter;
+    private volatile int[] slots = {HEAD};
+
+    private final int slotCount;
 
     // Writer only.
     private int nodesEnd = NEXT + LEVELS;
@@ -85,8 +92,7 @@ final class MemTable {
 
     /** @param expectedBytes the size up to which the table is used; it can grow beyond it */
     MemTable(long expectedBytes) {
-        long bits = Math.max(1024, Long.highestOneBit(expectedBytes) >> FILTER_SHIFT);
-        filter = new long[Math.toIntExact(bits / Long.SIZE)];
+        slotCount = Math.toIntExact(Math.max(PROBES_MAX, Long.highestOneBit(expectedBytes) / BYTES_PER_SLOT));
     }
 
     /** Removes everything, and keeps the memory for new entries. There must be no readers. */
@@ -96,7 +102,7 @@ final class MemTable {
         entries = 0;
         changedCount = 0;
         Arrays.fill(nodes[0], 0, nodesEnd, HEAD);
-        Arrays.fill(filter, 0);
+        Arrays.fill(slots, HEAD);
     }
 
     /** The memory in use, in bytes. Writer only. */
@@ -135,8 +141,8 @@ final class MemTable {
     }
 
     private int change(byte[] key, short length, int valueBytes, long transaction) {
-        int node = ceiling(key, previous);
-        if (node == HEAD || compare(node, key) != 0) {
+        int node = find(key);
+        if (node == HEAD) {
             node = insert(key);
         }
         int change = allocateBytes(CHANGE_HEAD + valueBytes);
@@ -153,8 +159,8 @@ final class MemTable {
         return change;
     }
 
-    /** Adds a node before the one found by the last search. */
     private int insert(byte[] key) {
+        ceiling(key, previous);
         int levels = randomLevels();
         int position = allocateBytes(Short.BYTES + key.length);
         byte[] chunk = bytes[position >>> CHUNK_BITS];
@@ -166,8 +172,7 @@ final class MemTable {
         for (int level = 0; level < levels; level++) {
             setLink(node, NEXT + level, link(previous[level], NEXT + level));
         }
-        int hash = hash(key);
-        filter[hash >>> 6] |= 1L << hash;
+        addSlot(key, node);
         for (int level = 0; level < levels; level++) {
             setLink(previous[level], NEXT + level, node);
         }
@@ -232,9 +237,39 @@ final class MemTable {
         return (long) LONG.get(bytes[change >>> CHUNK_BITS], (change & CHUNK_MASK) + TRANSACTION_AT);
     }
 
-    private int hash(byte[] key) {
-        int hash = Arrays.hashCode(key) * 0x9E3779B9;
-        return (hash ^ hash >>> 15) & (filter.length * Long.SIZE - 1);
+    private static int hash(byte[] key) {
+        CRC32C crc = new CRC32C();
+        crc.update(key);
+        return (int) crc.getValue();
+    }
+
+    private void addSlot(byte[] key, int node) {
+        if (slots.length < slotCount) {
+            slots = new int[slotCount];
+        }
+        int[] table = slots;
+        int hash = hash(key);
+        for (int probe = 0; probe < PROBES_MAX; probe++) {
+            int slot = (hash + probe) & (table.length - 1);
+            if (table[slot] == HEAD) {
+                LINK.setRelease(table, slot, node);
+                return;
+            }
+        }
+    }
+
+    /** The node of a key, or {@link #HEAD}. A search in the skip list would miss the processor's cache many times. */
+    private int find(byte[] key) {
+        int[] table = slots;
+        int hash = hash(key);
+        for (int probe = 0; probe < PROBES_MAX; probe++) {
+            int node = (int) LINK.getAcquire(table, (hash + probe) & (table.length - 1));
+            if (node == HEAD || compare(node, key) == 0) {
+                return node;
+            }
+        }
+        int node = ceiling(key, null);
+        return node != HEAD && compare(node, key) == 0 ? node : HEAD;
     }
 
     private int compare(int node, byte[] key) {
@@ -268,12 +303,8 @@ final class MemTable {
      */
     @Nullable
     ByteBuffer get(byte[] key, long transaction) {
-        int hash = hash(key);
-        if ((filter[hash >>> 6] & 1L << hash) == 0) {
-            return null;
-        }
-        int node = ceiling(key, null);
-        return node == HEAD || compare(node, key) != 0 ? null : value(node, transaction);
+        int node = find(key);
+        return node == HEAD ? null : value(node, transaction);
     }
 
     private @Nullable ByteBuffer value(int node, long transaction) {
