@@ -58,7 +58,7 @@ final class CompactingCopy {
             for (TableRef table : tables) {
                 try (Cursor<ByteBuffer> cursor = from.dbi(table).openCursor(reader.txn)) {
                     for (boolean at = cursor.first(); at; at = cursor.seek(SeekOp.MDB_NEXT)) {
-                        walk.passed(cursor.val().remaining());
+                        walk.passed(cursor.val());
                         append(table, cursor.key(), cursor.val());
                     }
                 }

@@ -17,7 +17,7 @@ final class LmdbCursor implements Cursor {
 
     /**
      * @param keyBuffer the transaction's buffer for the key of a seek
-     * @param walk receives the size of the values read; null if it is not needed
+     * @param walk receives the values that are read; null if it is not needed
      */
     LmdbCursor(org.lmdbjava.Cursor<ByteBuffer> cursor, ByteBuffer keyBuffer, MappedPages.@Nullable Walk walk) {
         this.cursor = cursor;
@@ -75,7 +75,7 @@ final class LmdbCursor implements Cursor {
         checkOpen();
         ByteBuffer value = cursor.val();
         if (walk != null) {
-            walk.passed(value.remaining());
+            walk.passed(value);
         }
         return value;
     }

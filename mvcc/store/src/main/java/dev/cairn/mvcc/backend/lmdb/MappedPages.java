@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import jnr.ffi.LibraryLoader;
+import jnr.ffi.Pointer;
 import jnr.ffi.types.intptr_t;
 import jnr.ffi.types.size_t;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits how many pages of an environment's data file stay resident in this process after long scans.
+ * Limits how many pages of an environment's data file stay resident in this process after long scans, and
+ * requests the pages that a scan is about to read ({@link ReadAhead}).
  *
  * <p>Pages that were read through the memory map stay mapped until the kernel needs memory. That costs the kernel
  * nothing, but the pages count as memory of this process: after a scan over a gigabyte, monitoring shows a gigabyte
@@ -52,6 +54,8 @@ final class MappedPages {
 
     /** The value of the constant in Linux. For a shared file mapping, this advice does not change any data. */
     private static final int MADV_DONTNEED = 4;
+
+    private static final int MADV_WILLNEED = 3;
 
     /** The functions of the C library that are needed. */
     public interface Memory {
@@ -114,13 +118,26 @@ final class MappedPages {
 
         private long bytes = -FREE_BYTES;
 
+        /** What cursors have read since the position was last reported for read-ahead. */
+        private long scannedBytes;
+
         /** Counts a record that was looked up. */
         void found(int valueBytes) {
-            passed(valueBytes + LOOKUP_BYTES);
+            count(valueBytes + LOOKUP_BYTES);
         }
 
         /** Counts a record that a cursor has read. */
-        void passed(int valueBytes) {
+        void passed(ByteBuffer value) {
+            scannedBytes += value.remaining();
+            if (scannedBytes >= FREE_BYTES && range != null) {
+                scannedBytes = 0;
+                readAhead.reached(
+                        Pointer.wrap(jnr.ffi.Runtime.getSystemRuntime(), value).address() - range.start());
+            }
+            count(value.remaining());
+        }
+
+        private void count(int valueBytes) {
             bytes += valueBytes;
             if (bytes >= REPORT_INTERVAL_BYTES) {
                 end();
@@ -138,6 +155,7 @@ final class MappedPages {
 
     private final @Nullable Range range;
     private final AtomicLong reported = new AtomicLong();
+    private final ReadAhead readAhead = new ReadAhead(this::request);
 
     /** The number of resident file pages of this process when the map's pages were last unmapped. */
     private volatile long baselinePages;
@@ -170,6 +188,13 @@ final class MappedPages {
     /** The counter of a transaction that keeps the environment open. */
     Walk walk() {
         return new Walk();
+    }
+
+    private void request(long offset) {
+        Memory memory = Native.MEMORY;
+        if (memory != null && range != null && offset + ReadAhead.BLOCK_BYTES <= range.bytes()) {
+            memory.madvise(range.start() + offset, ReadAhead.BLOCK_BYTES, MADV_WILLNEED);
+        }
     }
 
     private void reported(long bytes) {
