@@ -19,6 +19,9 @@ final class FrameWriter {
 
     private static final int FIRST_BUFFER_BYTES = 4096;
 
+    /** Room after a long frame for the trailers of its call and the headers of the next. */
+    private static final int TRAILERS_BYTES = 256;
+
     private final ChannelHandlerContext ctx;
     private @Nullable ByteBuf collected;
     private boolean pushed;
@@ -61,14 +64,17 @@ final class FrameWriter {
         return last;
     }
 
-    private ByteBuf room() {
+    /** A buffer for a frame with this payload. A long frame starts a new one, because growing copies the content. */
+    private ByteBuf room(int length) {
+        int frameBytes = Http2.FRAME_HEADER_BYTES + length;
+        boolean isLong = frameBytes > FIRST_BUFFER_BYTES;
         ByteBuf known = collected;
-        if (known != null && known.readableBytes() >= WRITE_BYTES) {
+        if (known != null && (known.readableBytes() >= WRITE_BYTES || isLong && known.writableBytes() < frameBytes)) {
             push();
             known = null;
         }
         if (known == null) {
-            known = ctx.alloc().ioBuffer(FIRST_BUFFER_BYTES);
+            known = ctx.alloc().ioBuffer(isLong ? frameBytes + TRAILERS_BYTES : FIRST_BUFFER_BYTES);
             collected = known;
         }
         return known;
@@ -76,7 +82,7 @@ final class FrameWriter {
 
     /** Writes a frame header. The caller must write the payload to the returned buffer. */
     private ByteBuf begin(int length, int type, int flags, int stream) {
-        return room().writeMedium(length).writeByte(type).writeByte(flags).writeInt(stream);
+        return room(length).writeMedium(length).writeByte(type).writeByte(flags).writeInt(stream);
     }
 
     /** Writes a SETTINGS frame from pairs of identifier and value. */
