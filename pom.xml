@@ -58,6 +58,7 @@
     <protobuf.version>4.36.2</protobuf.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <jnr-ffi.version>2.2.18</jnr-ffi.version>
+    <zstd-jni.version>1.6.0-1</zstd-jni.version>
     <micrometer.version>1.17.2</micrometer.version>
     <slf4j.version>2.0.18</slf4j.version>
     <logback.version>1.6.6</logback.version>
@@ -262,6 +263,11 @@
         <groupId>com.github.jnr</groupId>
         <artifactId>jnr-ffi</artifactId>
         <version>${jnr-ffi.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd-jni.version}</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>

@@ -72,6 +72,8 @@
           <include>jni/x86_64-Linux/*</include>
           <include>jni/aarch64-Linux/*</include>
           <include>META-INF/native/*.so</include>
+          <include>linux/amd64/libzstd-jni-*.so</include>
+          <include>linux/aarch64/libzstd-jni-*.so</include>
         </includes>
       </unpackOptions>
     </dependencySet>

@@ -114,6 +114,17 @@ class ModuleBordersTest {
     }
 
     @Test
+    void shouldKeepZstandardInOnePackage() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("dev.cairn.mvcc.compression")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("com.github.luben..")
+                .check(CLASSES);
+    }
+
+    @Test
     void shouldKeepLmdbInOnePackage() {
         noClasses()
                 .that()

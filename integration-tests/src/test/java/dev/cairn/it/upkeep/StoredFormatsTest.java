@@ -9,34 +9,44 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Goal: a data directory written by an earlier release opens completely. Method: data directories of killed members,
- * one for each format of the store. All have the same content: 20 keys, one with 20 versions, a deletion, a key of
- * 700 bytes, a lease, a user with a role, and a compaction at revision 30.
+ * Goal: what an earlier release has stored opens completely. Method: for each format of the store, the data directory
+ * of a killed member and its backups, made by the script {@code make-sample} beside them. All have the same content: 20
+ * keys, one with 20 versions, a deletion, a key of 700 bytes, a lease, a user with a role, a compaction at revision 30,
+ * and enough long values for a compression dictionary. The last of these are only in the archive, not in the backup.
  */
 @Tag("oracle")
 @Timeout(120)
 class StoredFormatsTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
-    private static final String LEASE = "392aa2a233b4442f";
+    private static final String LEASE = "1234";
+    private static final int DOCUMENTS = 100;
+    private static final int LAST_REVISION = 144;
 
     @TempDir
     Path directory;
+
+    static List<String> samples() {
+        return List.of("store-format-2", "store-format-3", "store-format-4");
+    }
 
     private static String ctl(ServerProcess server, String... arguments) {
         return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = "store-format-2")
+    @MethodSource("samples")
     void shouldOpenWhatAnEarlierReleaseHasStored(String sample) throws Exception {
         ServerProcess server = ServerProcess.prepare(Programs.ours(), directory);
         unpack(sample, server.dataDirectory());
@@ -48,18 +58,38 @@ class StoredFormatsTest {
             server.start();
             assertContent(server);
             assertThat(ctl(server, "get", "key-1", "--print-value-only")).isEqualTo("second\n");
+            ctl(server, "defrag", "--command-timeout=20s");
+            assertContent(server);
             server.terminate(LIMIT);
         }
-        assertThat(Command.run(
-                                List.of(
-                                        Programs.repository()
-                                                .resolve("bin/etcdutl")
-                                                .toString(),
-                                        "check",
-                                        server.dataDirectory().toString()),
-                                LIMIT)
-                        .success())
-                .contains("sound");
+        assertThat(Files.size(server.dataDirectory().resolve("member/lmdb/data.mdb")))
+                .as("3 MB of values, compressed")
+                .isLessThan(600_000);
+        assertThat(etcdutl("check", server.dataDirectory().toString())).contains("sound");
+    }
+
+    @ParameterizedTest
+    @MethodSource("samples")
+    void shouldRestoreTheBackupAndArchiveOfAnEarlierRelease(String sample) throws Exception {
+        Path unpacked = directory.resolve("sample");
+        unpack(sample, unpacked);
+        try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory)) {
+            etcdutl(
+                    "snapshot",
+                    "restore",
+                    unpacked.resolve("backups").toString(),
+                    "--to-revision=" + LAST_REVISION,
+                    "--bump-revision=0",
+                    "--data-dir=" + server.dataDirectory());
+            server.start();
+            assertContent(server);
+        }
+    }
+
+    private static String etcdutl(String... arguments) {
+        List<String> command = new ArrayList<>(List.of(arguments));
+        command.add(0, Programs.repository().resolve("bin/etcdutl").toString());
+        return Command.run(command, LIMIT).success();
     }
 
     private static void assertContent(ServerProcess server) {
@@ -71,6 +101,15 @@ class StoredFormatsTest {
         assertThat(ctl(server, "get", "k".repeat(700), "--print-value-only")).isEqualTo("a long key\n");
         assertThat(ctl(server, "lease", "timetolive", LEASE, "--keys")).contains("attached keys([leased])");
         assertThat(ctl(server, "user", "get", "alice")).contains("reader");
+        String body = IntStream.rangeClosed(1000, 1199)
+                .mapToObj(number -> number + " ")
+                .collect(Collectors.joining())
+                .repeat(30);
+        assertThat(ctl(server, "get", "--prefix", "document-", "--print-value-only")
+                        .lines())
+                .containsExactlyElementsOf(IntStream.range(100, 100 + DOCUMENTS)
+                        .mapToObj(number -> body + number)
+                        .toList());
     }
 
     private static void unpack(String sample, Path to) throws Exception {

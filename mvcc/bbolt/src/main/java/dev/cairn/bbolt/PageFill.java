@@ -5,7 +5,8 @@ package dev.cairn.bbolt;
  * pages, so that they cannot differ. Confined to its owner.
  *
  * <p>Elements are added to a page as long as it does not exceed the page size. Pages are filled completely, because the
- * file is usually only read or appended to. A leaf accepts one element of any length, and then has overflow pages.
+ * file is usually only read or appended to. A leaf accepts two elements of any length, as in bbolt, and then has
+ * overflow pages. With only one, each long value would be padded to whole pages.
  *
  * <p>A branch must have at least two children, because bbolt requires that when it merges pages. It accepts three
  * children of any length. When it is full, its last child is moved to the next page, so that no page is left with a
@@ -25,7 +26,7 @@ final class PageFill {
     }
 
     static PageFill leaf(int pageSize) {
-        return new PageFill(pageSize, 1);
+        return new PageFill(pageSize, 2);
     }
 
     static PageFill branch(int pageSize) {

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 final class TreeWriter {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
+    /** Buffers up to this size are used again. That of a longer value is released after its page. */
+    private static final int REUSED_BYTES_MAX = 256 << 10;
+
     private final PageOutput output;
     private final List<Level> levels = new ArrayList<>();
 
@@ -35,6 +38,7 @@ final class TreeWriter {
         private int[] keyLengths = new int[INITIAL_CAPACITY];
         private int[] valueLengths = new int[INITIAL_CAPACITY];
         private ByteBuffer contents;
+        private ByteBuffer page = NOTHING;
         private byte @Nullable [] firstKey;
         private byte @Nullable [] lastKey;
 
@@ -91,9 +95,12 @@ final class TreeWriter {
             return key;
         }
 
-        /** Encodes the page, padded with zeros to the given length. */
+        /** Encodes the page, padded with zeros to the given length. Valid until the next call. */
         ByteBuffer encode(long id, int overflow, int length) {
-            ByteBuffer page = BoltFormat.buffer(length);
+            if (page.capacity() < length) {
+                page = BoltFormat.buffer(length);
+            }
+            page.clear();
             int count = fill.count();
             BoltFormat.putPageHeader(page, id, flags, count, overflow);
             int content = BoltFormat.PAGE_HEADER_BYTES + count * BoltFormat.ELEMENT_BYTES;
@@ -110,16 +117,19 @@ final class TreeWriter {
                 content += keyLengths[i] + valueLengths[i];
             }
             page.put(contents.duplicate().flip());
-            return page.clear();
+            Arrays.fill(page.array(), page.position(), length, (byte) 0);
+            return page.position(0).limit(length);
         }
 
         void clear() {
             fill.clear();
             firstKey = null;
             lastKey = null;
-            // Release the buffer of a long value, so that it does not take memory for the rest of the tree.
-            contents =
-                    contents.capacity() > output.pageSize() ? BoltFormat.buffer(output.pageSize()) : contents.clear();
+            if (contents.capacity() > REUSED_BYTES_MAX) {
+                contents = BoltFormat.buffer(output.pageSize());
+                page = NOTHING;
+            }
+            contents.clear();
         }
     }
 

@@ -193,11 +193,11 @@ final class BufferedIndex implements Backend {
 
     private void add(ReadTxn txn, Generation to, Revision revision, ByteBuffer encoded) {
         RevisionRecord record = RevisionRecord.decode(revision, encoded);
-        if (record.keyValue().isEmpty()) {
+        if (record.keyValueBytes() == 0) {
             // The mark of a revision that has no changes.
             return;
         }
-        byte[] key = KeyValues.keyOf(record.keyValue().asReadOnlyByteBuffer()).toByteArray();
+        byte[] key = record.fields().key().toByteArray();
         if (isBuffered(key)) {
             KeyState state = record.state(revision);
             state.encode(to.idx.put(key, state.bytes(), transaction));

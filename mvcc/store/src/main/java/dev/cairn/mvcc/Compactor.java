@@ -262,10 +262,12 @@ final class Compactor {
         try (WriteTxn txn = state.backend().write()) {
             FailPoint.COMPACT_AFTER_ACQUIRED_BATCH_TX_LOCK.hit();
             List<Look> batch = look(txn, current, firstHeld);
+            DictionaryTable dictionaries = DictionaryTable.read(txn);
             long removed = 0;
             for (Look look : batch) {
-                removed += remove(txn, look, current.request.revision());
+                removed += remove(txn, dictionaries, look, current.request.revision());
             }
+            dictionaries.write(txn);
             current.removed += removed;
             boolean completed = batch.size() < batchMax && firstHeld > current.request.revision();
             if (completed) {
@@ -284,6 +286,7 @@ final class Compactor {
             if (completed || removed > 0) {
                 FailPoint.COMPACT_BEFORE_COMMIT_BATCH.hit();
                 txn.commit();
+                state.refreshSavedBytes();
                 FailPoint.COMPACT_AFTER_COMMIT_BATCH.hit();
                 meter.onCompactionStep(System.nanoTime() - started, removed);
             }
@@ -304,9 +307,7 @@ final class Compactor {
                     break;
                 }
                 ByteBuffer record = cursor.value();
-                ByteString key = RevisionRecord.isTombstone(record)
-                        ? KeyValues.keyOf(RevisionRecord.keyValueBuffer(record))
-                        : null;
+                ByteString key = RevisionRecord.isTombstone(record) ? RevisionRecord.keyOf(record) : null;
                 batch.add(new Look(
                         at,
                         RevisionRecord.idOf(at, record),
@@ -319,17 +320,17 @@ final class Compactor {
         return batch;
     }
 
-    private static long remove(WriteTxn txn, Look look, long compacted) {
+    private static long remove(WriteTxn txn, DictionaryTable dictionaries, Look look, long compacted) {
         long removed = 0;
         Revision previous = look.previous();
         if (previous != null) {
             // In a store of format 1 every version is a milestone, and all have step 0.
             boolean milestone = Layout.followsMilestone(look.step()) || Layout.isMilestone(look.step());
-            removed += removeRevision(txn, look.id(), previous, milestone);
+            removed += removeRevision(txn, dictionaries, look.id(), previous, milestone);
         }
         ByteString key = look.tombstoneKey();
         if (key != null && look.revision().main() < compacted) {
-            removed += removeRevision(txn, look.id(), look.revision(), Layout.isMilestone(look.step()));
+            removed += removeRevision(txn, dictionaries, look.id(), look.revision(), Layout.isMilestone(look.step()));
             ByteBuffer entry = ReadView.IDX.get(txn, key);
             if (entry != null && KeyState.revisionAt(entry).equals(look.revision())) {
                 ReadView.IDX.delete(txn, key);
@@ -338,11 +339,12 @@ final class Compactor {
         return removed;
     }
 
-    private static long removeRevision(WriteTxn txn, Revision id, Revision revision, boolean milestone) {
+    private static long removeRevision(
+            WriteTxn txn, DictionaryTable dictionaries, Revision id, Revision revision, boolean milestone) {
         if (milestone) {
             txn.delete(Layout.HIST, Layout.histKey(id, revision));
         }
-        return txn.delete(Layout.REV, Layout.revisionKey(revision)) ? 1 : 0;
+        return dictionaries.deleteRevision(txn, revision) ? 1 : 0;
     }
 
     private void finish(Run completed) {

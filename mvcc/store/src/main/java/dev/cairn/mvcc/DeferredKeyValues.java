@@ -2,6 +2,7 @@ package dev.cairn.mvcc;
 
 import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.KvException.Reason;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
 import java.nio.ByteBuffer;
 
 /**
@@ -100,28 +101,29 @@ final class DeferredKeyValues extends DeferredRange {
                 if (actual.encodedBytes > expected.encodedBytes || !left.hasNext() && !actual.isLike(expected)) {
                     throw state.damaged("key-values do not match the recorded keys or lengths");
                 }
-                write(keyValue, target);
+                write(view, keyValue, target);
             }
         }
         hold.renew();
     }
 
-    private void write(ByteBuffer keyValue, ByteBuffer target) {
-        int bytes = encodedBytes(keyValue.remaining());
+    private void write(ReadView view, ByteBuffer keyValue, ByteBuffer target) {
+        int length = CompressedKeyValue.length(keyValue);
+        int bytes = encodedBytes(length);
         ByteBuffer to = target;
         if (bytes > target.remaining()) {
-            partial = ByteBuffer.allocate(bytes);
+            partial = bytes <= partial.capacity() ? partial.clear() : ByteBuffer.allocate(bytes);
             to = partial;
         }
-        putPrefix(to, tag, keyValue.remaining());
-        to.put(keyValue);
+        putPrefix(to, tag, length);
+        state.revisions().copy(view.txn(), keyValue, to);
         if (to != target) {
             partial.flip();
             transfer(partial, target);
         }
     }
 
-    /** Finds the key-value in the overlay or the backend. */
+    /** Finds the key-value in the overlay or the backend, where it may be compressed. */
     private ByteBuffer keyValue(ReadView view, Revision revision) {
         Version recent = HistoryReader.recent(view, revision);
         ByteBuffer keyValue;
@@ -135,9 +137,9 @@ final class DeferredKeyValues extends DeferredRange {
                 throw state.damaged("a live key refers to revision " + revision + ", which is missing or a tombstone");
             }
             id = RevisionRecord.idOf(revision, record);
-            keyValue = RevisionRecord.keyValueBuffer(record);
+            keyValue = RevisionRecord.stored(record);
         }
-        actual.add(id, keyValue.remaining());
+        actual.add(id, CompressedKeyValue.length(keyValue));
         return keyValue;
     }
 

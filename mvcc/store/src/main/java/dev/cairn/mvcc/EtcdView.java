@@ -22,8 +22,8 @@ final class EtcdView {
     private EtcdView() {}
 
     /** Visits all buckets; names and keys in byte order. */
-    static void visit(ReadTxn txn, MvccStore.BucketVisitor visitor) {
-        visit(txn, visitor, to -> visitRevisions(txn, to));
+    static void visit(ReadView view, MvccStore.BucketVisitor visitor) {
+        visit(view.txn(), visitor, to -> visitRevisions(view, to));
     }
 
     /** As {@link #visit}, without the pairs of the bucket with the revisions. */
@@ -52,13 +52,13 @@ final class EtcdView {
         }
     }
 
-    private static void visitRevisions(ReadTxn txn, MvccStore.BucketVisitor visitor) {
-        try (Cursor cursor = txn.cursor(Layout.REV)) {
+    private static void visitRevisions(ReadView view, MvccStore.BucketVisitor visitor) {
+        try (Cursor cursor = view.txn().cursor(Layout.REV)) {
             for (boolean found = cursor.first(); found; found = cursor.next()) {
                 ByteBuffer record = cursor.value();
                 byte[] key =
                         EtcdRevision.encode(Layout.revisionAt(cursor.key(), 0), RevisionRecord.isTombstone(record));
-                visitor.pair(UnsafeByteOperations.unsafeWrap(key), RevisionRecord.keyValue(record));
+                visitor.pair(UnsafeByteOperations.unsafeWrap(key), view.keyValueOf(record));
             }
         }
     }

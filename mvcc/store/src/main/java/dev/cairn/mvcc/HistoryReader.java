@@ -99,7 +99,7 @@ final class HistoryReader {
                     return false;
                 }
                 // The mark of a bumped revision has no event.
-                if (RevisionRecord.keyValueBuffer(cursor.value()).hasRemaining()) {
+                if (RevisionRecord.keyValueBytes(cursor.value()) > 0) {
                     piece.add(event(view, at, cursor.value()));
                 }
                 found = cursor.next();
@@ -133,8 +133,8 @@ final class HistoryReader {
 
     private static Event event(ReadView view, Revision at, ByteBuffer encoded) {
         RevisionRecord record = RevisionRecord.decode(at, encoded);
-        ByteString key = KeyValues.keyOf(record.keyValue().asReadOnlyByteBuffer());
-        ByteString shown = record.tombstone() ? KeyValues.deleteEvent(key, at.main()) : record.keyValue();
+        ByteString key = record.fields().key();
+        ByteString shown = record.tombstone() ? KeyValues.deleteEvent(key, at.main()) : view.keyValueOf(encoded);
         Revision previous = record.previousTombstone() ? null : beforeRevision(view, at, record.previous());
         return new Event(record.tombstone(), key, at, shown, previous);
     }
@@ -227,7 +227,7 @@ final class HistoryReader {
                 return version.keyValue().size();
             }
             ByteBuffer record = view.record(revision);
-            return record == null ? 0 : RevisionRecord.keyValueBuffer(record).remaining();
+            return record == null ? 0 : RevisionRecord.keyValueBytes(record);
         }
     }
 
@@ -254,7 +254,7 @@ final class HistoryReader {
             return version.keyValue();
         }
         ByteBuffer record = view.record(revision);
-        return record == null ? null : RevisionRecord.keyValue(record);
+        return record == null ? null : view.keyValueOf(record);
     }
 
     /** The overlay's version at a revision visible in the view; null when the overlay does not hold it. */

@@ -2,9 +2,9 @@ package dev.cairn.mvcc;
 
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +30,7 @@ final class KvHash {
     private final long revision;
     private final long compacted;
     private final boolean compacting;
-    private final CRC32C crc = new CRC32C();
+    private final CombinedCrc crc = new CombinedCrc();
     private byte[] position = Layout.revisionKey(0, 0);
     private @Nullable Boolean anythingKept;
 
@@ -97,17 +97,22 @@ final class KvHash {
 
     private void add(ReadView view, Revision at, ByteBuffer record, boolean leavesOutSuperseded) {
         boolean tombstone = RevisionRecord.isTombstone(record);
-        ByteBuffer keyValue = RevisionRecord.keyValueBuffer(record);
+        ByteBuffer keyValue = RevisionRecord.stored(record);
         if (at.main() <= compacted) {
             if (tombstone && at.main() == compacted) {
                 return;
             }
-            if (leavesOutSuperseded && (tombstone || !isKept(view, at, keyValue))) {
+            if (leavesOutSuperseded && (tombstone || !isKept(view, at, CompressedKeyValue.fields(keyValue)))) {
                 return;
             }
         }
         crc.update(EtcdRevision.encode(at, tombstone));
-        crc.update(keyValue);
+        if (CompressedKeyValue.isCompressed(keyValue)) {
+            // Each compaction hashes all live values; decompressing them would take most of its time.
+            crc.combine(CompressedKeyValue.checksum(keyValue), CompressedKeyValue.length(keyValue));
+        } else {
+            crc.update(keyValue);
+        }
     }
 
     /** Whether this version is the newest of its key at the hashed revision. */
@@ -128,6 +133,6 @@ final class KvHash {
     }
 
     int value() {
-        return (int) crc.getValue();
+        return crc.value();
     }
 }

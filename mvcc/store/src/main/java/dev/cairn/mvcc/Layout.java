@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.mvcc.backend.TableRef;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -37,7 +38,8 @@ import java.util.Objects;
  * <p><b>Formats.</b> In format 1 every version is a milestone and no step is recorded, which reads as 0. So a store of
  * format 1 is also a valid store of format 2. The reverse does not hold, so every flush records the format that it has
  * written. Format 3 has a short form of {@link KeyState}, and the tables {@code idx} and {@code hist} may be behind
- * {@code rev}, see {@link #STORE_INDEXED}.
+ * {@code rev}, see {@link #STORE_INDEXED}. In format 4 values may be compressed, see {@link RevisionRecord} and
+ * {@link DictionaryTable}.
  */
 final class Layout {
     static final TableRef REV = new TableRef(0, "rev");
@@ -82,6 +84,11 @@ final class Layout {
      */
     static final byte[] STORE_INDEXED = {'i', 'n', 'd', 'e', 'x', 'e', 'd'};
 
+    /** See {@link DictionaryTable}; absent until a value is compressed. */
+    static final byte[] STORE_DICTIONARIES = "dictionaries".getBytes(StandardCharsets.US_ASCII);
+
+    private static final byte[] STORE_DICTIONARY = "dictionary/".getBytes(StandardCharsets.US_ASCII);
+
     /** Prefix of the records that {@link PartialEntryCleanup} needs while a log entry is only partly in the backend. */
     static final byte[] STORE_REPLACED = {'r', 'e', 'p', 'l', 'a', 'c', 'e', 'd', '/'};
 
@@ -89,7 +96,7 @@ final class Layout {
      * The current format. The record of the format must not change in any future format, so that every version can
      * detect a store that it cannot read.
      */
-    static final long FORMAT = 3;
+    static final long FORMAT = 4;
 
     /** The oldest format that can be read. */
     static final long OLDEST_FORMAT = 1;
@@ -132,6 +139,13 @@ final class Layout {
 
     static Revision revisionAt(ByteBuffer from, int offset) {
         return new Revision(from.getLong(offset), from.getInt(offset + Long.BYTES));
+    }
+
+    static byte[] dictionaryKey(long id) {
+        return ByteBuffer.allocate(STORE_DICTIONARY.length + Long.BYTES)
+                .put(STORE_DICTIONARY)
+                .putLong(id)
+                .array();
     }
 
     static byte[] replacedKey(Revision revision) {

@@ -560,12 +560,24 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     }
 
     /**
-     * The size that counts against the quota, in bytes: the pages in use after the last flush, plus the changes that
-     * are not flushed yet.
+     * The size that counts against the quota, in bytes: the pages in use after the last flush, the changes that
+     * are not flushed yet, and {@link #savedBytes}. Values count with their full length, as they do in a snapshot.
      */
     public long sizeInUse() {
         state.checkOpen();
-        return state.backend().sizeInUse() + state.overlay().view().bytes();
+        return state.backend().sizeInUse()
+                + savedBytes()
+                + state.overlay().view().bytes();
+    }
+
+    /** The size that the file would have without compression, in bytes. Comparable with {@link #sizeInUse}. */
+    public long totalSize() {
+        return sizeOnDisk() + savedBytes();
+    }
+
+    /** By how many bytes compression shortens the stored values. Thread-safe. */
+    public long savedBytes() {
+        return state.savedBytes();
     }
 
     /** The size of the backend's file in bytes. */
@@ -575,8 +587,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     }
 
     /**
-     * Rewrites the backend without its free pages. Requests are served meanwhile. Only the flusher waits, so applied
-     * changes accumulate in memory, up to the overlay's limit.
+     * Compresses all values again, and copies the backend without its free pages. Requests are served meanwhile. The
+     * flusher waits for the copy, so applied changes accumulate in memory, up to the overlay's limit.
      */
     public void defragment() {
         flusher.defragment();
@@ -588,7 +600,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public void export(BucketVisitor visitor) {
         try (StoreFlusher.Settled settled = flusher.settle()) {
-            EtcdView.visit(settled.view().txn(), visitor);
+            EtcdView.visit(settled.view(), visitor);
         }
     }
 

@@ -82,7 +82,10 @@ final class PartialEntryCleanup {
                 if (first == null) {
                     return;
                 }
-                more = takeBackSome(txn, first.getLong(0));
+                long firstMain = first.getLong(0);
+                DictionaryTable dictionaries = DictionaryTable.read(txn);
+                more = takeBackSome(txn, dictionaries, firstMain);
+                dictionaries.write(txn);
                 if (!more) {
                     finish(txn);
                 }
@@ -91,7 +94,7 @@ final class PartialEntryCleanup {
         }
     }
 
-    private static boolean takeBackSome(WriteTxn txn, long first) {
+    private static boolean takeBackSome(WriteTxn txn, DictionaryTable dictionaries, long first) {
         for (int i = 0; i < VERSIONS_AT_ONCE; i++) {
             Revision revision;
             RevisionRecord record;
@@ -102,13 +105,14 @@ final class PartialEntryCleanup {
                 revision = Layout.revisionAt(cursor.key(), 0);
                 record = RevisionRecord.decode(revision, cursor.value());
             }
-            takeBack(txn, revision, record);
+            restoreIndex(txn, revision, record);
+            dictionaries.deleteRevision(txn, revision);
         }
         return true;
     }
 
-    private static void takeBack(WriteTxn txn, Revision revision, RevisionRecord record) {
-        ByteString key = KeyValues.keyOf(record.keyValue().asReadOnlyByteBuffer());
+    private static void restoreIndex(WriteTxn txn, Revision revision, RevisionRecord record) {
+        ByteString key = record.fields().key();
         Revision previous = record.previous();
         KeyState state = before(txn, revision, previous);
         if (state == null) {
@@ -119,7 +123,6 @@ final class PartialEntryCleanup {
         if (previous != null && Layout.followsMilestone(record.step())) {
             txn.delete(Layout.HIST, Layout.histKey(record.id(), previous));
         }
-        txn.delete(Layout.REV, Layout.revisionKey(revision));
     }
 
     /** The state of the key before the revision; null if the key had no {@code idx} entry. */

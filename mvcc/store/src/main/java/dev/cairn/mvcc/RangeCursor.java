@@ -1,7 +1,6 @@
 package dev.cairn.mvcc;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.proto.mvccpb.KeyValue;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.Map;
@@ -34,7 +33,7 @@ final class RangeCursor implements AutoCloseable {
     // The current entry of {@code idx}. Cached, because several methods need it and each access to a record has a cost.
     // Read at absolute positions only.
     private ByteBuffer entry = NO_ENTRY;
-    private @Nullable KeyValue decoded;
+    private @Nullable KeyValueFields fields;
 
     RangeCursor(ReadView view, KeyRange range, long main) {
         this.view = view;
@@ -94,7 +93,7 @@ final class RangeCursor implements AutoCloseable {
 
     /** Moves to the next live key. Returns false if there is none. */
     boolean next() {
-        decoded = null;
+        fields = null;
         if (standsInStored) {
             advanceStored();
         }
@@ -214,21 +213,21 @@ final class RangeCursor implements AutoCloseable {
         if (version != null) {
             return version.state().create();
         }
-        return superseded != null ? decoded().getCreateRevision() : KeyState.createAt(entry);
+        return superseded != null ? fields().create() : KeyState.createAt(entry);
     }
 
     long versionNumber() {
         if (version != null) {
             return version.state().version();
         }
-        return superseded != null ? decoded().getVersion() : KeyState.versionAt(entry);
+        return superseded != null ? fields().version() : KeyState.versionAt(entry);
     }
 
     long lease() {
         if (version != null) {
             return version.state().lease();
         }
-        return superseded != null ? decoded().getLease() : KeyState.leaseAt(entry);
+        return superseded != null ? fields().lease() : KeyState.leaseAt(entry);
     }
 
     /** A copy of the encoded key-value. */
@@ -236,7 +235,7 @@ final class RangeCursor implements AutoCloseable {
         return version != null ? version.keyValue() : view.storedKeyValue(revision(), id());
     }
 
-    /** The encoded key-value without copying it. Valid as long as the view. */
+    /** The encoded key-value, copied only if it is compressed. Valid as long as the view. */
     ByteBuffer keyValueBuffer() {
         return version != null
                 ? version.keyValue().asReadOnlyByteBuffer()
@@ -252,14 +251,12 @@ final class RangeCursor implements AutoCloseable {
         return noted != 0 ? noted : view.storedKeyValueBytes(revision(), id());
     }
 
-    /**
-     * The decoded key-value. Needed for superseded versions, since their {@code idx} entry describes a newer version.
-     */
-    KeyValue decoded() {
-        if (decoded == null) {
-            decoded = KeyValues.decode(keyValue());
+    /** Needed for superseded versions, since their {@code idx} entry describes a newer version. */
+    private KeyValueFields fields() {
+        if (fields == null) {
+            fields = view.storedFields(revision(), id());
         }
-        return decoded;
+        return fields;
     }
 
     @Override

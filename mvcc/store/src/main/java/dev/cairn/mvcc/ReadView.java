@@ -31,6 +31,7 @@ final class ReadView implements AutoCloseable {
     private final Overlay.View overlay;
     private final ReadTxn txn;
     private final KeyCounts counts;
+    private final RevisionReader revisions;
     private final StoreFailure failure;
     private @Nullable Cursor milestones;
     private @Nullable Cursor records;
@@ -38,10 +39,11 @@ final class ReadView implements AutoCloseable {
     private @Nullable Revision lastRecord;
 
     /** The arguments must be obtained in the order described in {@link Overlay}. */
-    ReadView(Overlay.View overlay, ReadTxn txn, KeyCounts counts, StoreFailure failure) {
+    ReadView(Overlay.View overlay, ReadTxn txn, KeyCounts counts, RevisionReader revisions, StoreFailure failure) {
         this.overlay = overlay;
         this.txn = txn;
         this.counts = counts;
+        this.revisions = revisions;
         this.failure = failure;
     }
 
@@ -147,23 +149,39 @@ final class ReadView implements AutoCloseable {
      * @param keyId the id of the key that was written at this revision
      */
     ByteString storedKeyValue(Revision revision, Revision keyId) {
-        return RevisionRecord.keyValue(recordOf(revision, keyId));
+        return keyValueOf(recordOf(revision, keyId));
     }
 
-    /** As {@link #storedKeyValue}, without copying. Valid as long as the view. */
+    /** As {@link #storedKeyValue}, but copied only if it is compressed. Valid as long as the view. */
     ByteBuffer storedKeyValueBuffer(Revision revision, Revision keyId) {
-        return RevisionRecord.keyValueBuffer(recordOf(revision, keyId));
+        return revisions.keyValueBuffer(txn, recordOf(revision, keyId));
     }
 
     /** The length of {@link #storedKeyValue}. */
     int storedKeyValueBytes(Revision revision, Revision keyId) {
-        return storedKeyValueBuffer(revision, keyId).remaining();
+        return RevisionRecord.keyValueBytes(recordOf(revision, keyId));
     }
 
-    /** The key-value of a revision that is visible in this view, from the overlay or the backend, without copying. */
+    /** The fields of {@link #storedKeyValue} except the value. */
+    KeyValueFields storedFields(Revision revision, Revision keyId) {
+        return RevisionRecord.fieldsOf(recordOf(revision, keyId));
+    }
+
+    /** A copy of the key-value of a record that was read in this view. */
+    ByteString keyValueOf(ByteBuffer record) {
+        return revisions.keyValue(txn, record);
+    }
+
+    /** The key-value of a revision that is visible in this view, from the overlay or the backend. */
     ByteBuffer keyValueBuffer(Revision revision, Revision keyId) {
         Version recent = HistoryReader.recent(this, revision);
         return recent != null ? recent.keyValue().asReadOnlyByteBuffer() : storedKeyValueBuffer(revision, keyId);
+    }
+
+    /** The length of {@link #keyValueBuffer}. */
+    int keyValueBytes(Revision revision, Revision keyId) {
+        Version recent = HistoryReader.recent(this, revision);
+        return recent != null ? recent.keyValue().size() : storedKeyValueBytes(revision, keyId);
     }
 
     private ByteBuffer recordOf(Revision revision, Revision keyId) {

@@ -7,6 +7,7 @@ import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.mvcc.compression.ZstdLibrary;
 import java.nio.ByteBuffer;
 
 /**
@@ -38,6 +39,7 @@ record RecoveredState(AppliedState applied, long current, long finished, long sc
             isNew = format == null;
             if (format != null) {
                 checkFormat(format.getLong(0));
+                checkCompression(txn);
             }
         }
         if (!isNew) {
@@ -71,6 +73,13 @@ record RecoveredState(AppliedState applied, long current, long finished, long sc
         }
         if (format < Layout.OLDEST_FORMAT) {
             throw new BackendException("the store has unknown format " + format, null);
+        }
+    }
+
+    private static void checkCompression(ReadTxn txn) {
+        if (!DictionaryTable.read(txn).isUnused() && !ZstdLibrary.isAvailable()) {
+            throw new BackendException(
+                    "the store has compressed values, but the native library of Zstandard cannot be loaded", null);
         }
     }
 

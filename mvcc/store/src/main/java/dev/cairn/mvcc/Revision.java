@@ -5,6 +5,9 @@ package dev.cairn.mvcc;
  * {@code sub} numbers the changes within one transaction, from 0. Immutable.
  */
 public record Revision(long main, long sub) implements Comparable<Revision> {
+    /** Not greater than any revision. */
+    static final Revision FIRST = new Revision(0, 0);
+
     @Override
     public int compareTo(Revision other) {
         int order = Long.compare(main, other.main);

@@ -1,7 +1,8 @@
 package dev.cairn.mvcc;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.proto.mvccpb.KeyValue;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -9,8 +10,11 @@ import org.jspecify.annotations.Nullable;
  * The record of one revision in the table {@code rev}. Immutable.
  *
  * <pre>
- * step and flags 1 | key id 12, unless it is this revision | predecessor 12, if there is one | mvccpb.KeyValue
+ * step and flags 1 | key id 12, unless it is this revision | predecessor 12, if there is one | key-value
  * </pre>
+ *
+ * <p>The key-value is an encoded {@code mvccpb.KeyValue} or a {@link CompressedKeyValue}. {@link RevisionReader}
+ * returns it with its value.
  *
  * <p>The predecessors form the chain in which older versions are found (see {@link Layout}). Together with the key id,
  * they allow compaction to clean up {@code hist} without reading {@code idx}.
@@ -20,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param tombstone whether the key was deleted at this revision; the key-value then contains only the key
  * @param previous the revision of the previous version, which compaction may have removed since
  * @param previousTombstone whether the previous version was a tombstone
- * @param keyValue the encoded {@code mvccpb.KeyValue}, in canonical form
+ * @param fields the key-value without its value
+ * @param keyValueBytes the length of the encoded {@code mvccpb.KeyValue}
  */
 record RevisionRecord(
         Revision id,
@@ -28,21 +33,31 @@ record RevisionRecord(
         boolean tombstone,
         @Nullable Revision previous,
         boolean previousTombstone,
-        ByteString keyValue) {
+        KeyValueFields fields,
+        int keyValueBytes) {
     private static final int FLAG_TOMBSTONE = 1;
     private static final int FLAG_OTHER_ID = 2;
     static final int FLAG_PREVIOUS = 4;
     private static final int FLAG_PREVIOUS_TOMBSTONE = 8;
 
-    /** The length of the record of a version. */
+    /** The length of the uncompressed record of a version. */
     static int bytes(Version version) {
+        return headBytes(version) + version.keyValue().size();
+    }
+
+    /** The length of what precedes the key-value. */
+    static int headBytes(Version version) {
         return 1
                 + (version.state().id().equals(version.revision()) ? 0 : Layout.REVISION_BYTES)
-                + (version.previous() == null ? 0 : Layout.REVISION_BYTES)
-                + version.keyValue().size();
+                + (version.previous() == null ? 0 : Layout.REVISION_BYTES);
     }
 
     static void encode(Version version, ByteBuffer to) {
+        encodeHead(version, to);
+        version.keyValue().copyTo(to);
+    }
+
+    static void encodeHead(Version version, ByteBuffer to) {
         boolean otherId = !version.state().id().equals(version.revision());
         Revision previous = version.previous();
         int flags = (version.tombstone() ? FLAG_TOMBSTONE : 0)
@@ -56,7 +71,6 @@ record RevisionRecord(
         if (previous != null) {
             Layout.putRevision(to, previous);
         }
-        version.keyValue().copyTo(to);
     }
 
     static RevisionRecord decode(Revision revision, ByteBuffer from) {
@@ -66,7 +80,8 @@ record RevisionRecord(
                 isTombstone(from),
                 previousOf(from),
                 isPreviousTombstone(from),
-                keyValue(from));
+                fieldsOf(from),
+                keyValueBytes(from));
     }
 
     /** The state of the key at the revision of this record. */
@@ -74,16 +89,9 @@ record RevisionRecord(
         if (tombstone) {
             return KeyState.tombstone(id, revision, step);
         }
-        KeyValue fields = KeyValues.decode(keyValue);
+
         return new KeyState(
-                id,
-                revision,
-                step,
-                false,
-                fields.getCreateRevision(),
-                fields.getVersion(),
-                fields.getLease(),
-                keyValue.size());
+                id, revision, step, false, fields.create(), fields.version(), fields.lease(), keyValueBytes);
     }
 
     static Revision idOf(Revision revision, ByteBuffer encoded) {
@@ -106,13 +114,26 @@ record RevisionRecord(
         return (encoded.get(0) & FLAG_TOMBSTONE) != 0;
     }
 
-    /** A copy of the key-value. */
-    static ByteString keyValue(ByteBuffer encoded) {
-        return ByteString.copyFrom(keyValueBuffer(encoded));
+    /** The key; the record must have one. */
+    static ByteString keyOf(ByteBuffer encoded) {
+        return KeyValues.keyOf(CompressedKeyValue.fields(stored(encoded)));
     }
 
-    /** The key-value, without copying. */
-    static ByteBuffer keyValueBuffer(ByteBuffer encoded) {
+    static KeyValueFields fieldsOf(ByteBuffer encoded) {
+        try {
+            return KeyValueFields.decode(CompressedKeyValue.fields(stored(encoded)));
+        } catch (IOException e) {
+            throw new IllegalStateException("failed to decode a stored key-value", e);
+        }
+    }
+
+    /** The length of the uncompressed key-value; 0 for the mark of a revision that has no changes. */
+    static int keyValueBytes(ByteBuffer encoded) {
+        return CompressedKeyValue.length(stored(encoded));
+    }
+
+    /** The key-value as it is stored, which may be compressed, without copying. */
+    static ByteBuffer stored(ByteBuffer encoded) {
         int flags = encoded.get(0);
         int at = 1
                 + ((flags & FLAG_OTHER_ID) != 0 ? Layout.REVISION_BYTES : 0)

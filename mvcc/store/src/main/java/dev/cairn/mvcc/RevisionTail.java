@@ -70,7 +70,7 @@ public final class RevisionTail implements AutoCloseable {
                     break;
                 }
                 ByteBuffer record = cursor.value();
-                Row row = new Row(at, RevisionRecord.isTombstone(record), RevisionRecord.keyValue(record));
+                Row row = new Row(at, RevisionRecord.isTombstone(record), view.keyValueOf(record));
                 rows.add(row);
                 bytes += row.keyValue().size() + Layout.REVISION_BYTES;
                 position = Layout.revisionKey(at.main(), at.sub() + 1);

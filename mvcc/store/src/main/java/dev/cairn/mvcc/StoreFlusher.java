@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * room.
  */
 final class StoreFlusher implements Flusher {
-    private static final Revision FIRST_REVISION = new Revision(0, 0);
 
     /**
      * If keys and values take {@code 1 / FLUSH_SHARE} of the overlay's limit, a flush starts before the interval is
@@ -44,6 +43,7 @@ final class StoreFlusher implements Flusher {
     private final StoreState state;
     private final StoreOptions options;
     private final Compactor compactor;
+    private final RevisionWriter revisions;
     private final ReentrantLock lock = new ReentrantLock(true);
 
     /** An entry whose changes take more than {@code 1 / PART_SHARE} of the overlay's limit is flushed in parts. */
@@ -72,6 +72,7 @@ final class StoreFlusher implements Flusher {
         this.state = state;
         this.options = options;
         this.compactor = compactor;
+        this.revisions = new RevisionWriter(state.failure());
         this.durableIndex = durableIndex;
     }
 
@@ -93,6 +94,7 @@ final class StoreFlusher implements Flusher {
             if (intervalOver || large) {
                 flushedAtNanos = nowNanos;
                 done += flushLocked() ? 1 : 0;
+                revisions.trainIfDue();
             }
             if (nowNanos - compactedAtNanos >= options.compactionPauseNanos() && compactor.isPending()) {
                 compactedAtNanos = nowNanos;
@@ -176,6 +178,7 @@ final class StoreFlusher implements Flusher {
         }
         unfinished = true;
         unfinishedRevision = part.changes().lastMain();
+        state.refreshSavedBytes();
         state.overlay().drop();
     }
 
@@ -285,18 +288,47 @@ final class StoreFlusher implements Flusher {
     }
 
     void defragment() {
+        flush();
+        long started = System.nanoTime();
+        options.meter().onDefragmenting(true);
+        try {
+            DiskThrottle throttle = new DiskThrottle(state::current, this::overlayFills);
+            recompress(throttle);
+            long paused = copyBackend(throttle);
+            options.meter().onDefragment(System.nanoTime() - started, paused);
+        } finally {
+            options.meter().onDefragmenting(false);
+        }
+    }
+
+    /** Releases the lock after each step, so that flushes continue. */
+    private void recompress(DiskThrottle throttle) {
+        Recompression recompression = new Recompression(state, revisions);
+        boolean more = true;
+        while (more) {
+            long stepNanos;
+            lock.lock();
+            try {
+                state.checkWritable();
+                long started = System.nanoTime();
+                more = recompression.step();
+                stepNanos = System.nanoTime() - started;
+            } catch (BackendException e) {
+                throw state.fail(e);
+            } finally {
+                lock.unlock();
+            }
+            throttle.accept(stepNanos);
+        }
+    }
+
+    /** See {@link Backend#defragment}. */
+    private long copyBackend(DiskThrottle throttle) {
         lock.lock();
         try {
             state.checkWritable();
             flushLocked();
-            long started = System.nanoTime();
-            options.meter().onDefragmenting(true);
-            try {
-                long paused = state.backend().defragment(new DiskThrottle(state::current, this::overlayFills));
-                options.meter().onDefragment(System.nanoTime() - started, paused);
-            } finally {
-                options.meter().onDefragmenting(false);
-            }
+            return state.backend().defragment(throttle);
         } finally {
             lock.unlock();
         }
@@ -321,6 +353,8 @@ final class StoreFlusher implements Flusher {
                 } finally {
                     state.close();
                     state.backend().close();
+                    state.revisions().close();
+                    revisions.close();
                 }
             }
         } finally {
@@ -379,6 +413,7 @@ final class StoreFlusher implements Flusher {
         unfinished = false;
         durableRevision = Math.max(
                 durableRevision, Math.max(unfinishedRevision, frozen.changes().lastMain()));
+        state.refreshSavedBytes();
         state.overlay().drop();
         OverlayGeneration.Applied applied = frozen.applied();
         if (applied != null) {
@@ -391,7 +426,7 @@ final class StoreFlusher implements Flusher {
         return true;
     }
 
-    private static void write(OverlayGeneration frozen, WriteTxn txn) {
+    private void write(OverlayGeneration frozen, WriteTxn txn) {
         writeVersions(frozen, txn);
         SmallTables.write(frozen, txn);
         OverlayGeneration.Applied applied = frozen.applied();
@@ -402,13 +437,13 @@ final class StoreFlusher implements Flusher {
         }
     }
 
-    private static void writeVersions(OverlayGeneration frozen, WriteTxn txn) {
-        ChangeList.Walk changes = frozen.changes().from(FIRST_REVISION);
+    private void writeVersions(OverlayGeneration frozen, WriteTxn txn) {
+        RevisionWriter.Batch batch = revisions.begin(txn);
+        ChangeList.Walk changes = frozen.changes().from(Revision.FIRST);
         for (Version version = changes.next(); version != null; version = changes.next()) {
-            RevisionRecord.encode(
-                    version,
-                    txn.append(Layout.REV, Layout.revisionKey(version.revision()), RevisionRecord.bytes(version)));
+            batch.append(version);
         }
+        batch.finish();
         for (Version newest : frozen.versions().values()) {
             KeyState state = newest.state();
             state.encode(ReadView.IDX.reserve(txn, newest.key(), state.bytes()));

@@ -3,6 +3,7 @@ package dev.cairn.mvcc;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +32,8 @@ public final class StoreImage implements AutoCloseable {
     private final List<Bucket> buckets;
     private final AppliedState applied;
     private final long lastRevision;
-    private byte[] position = Layout.revisionKey(0, 0);
+    private ByteBuffer decompressed = ByteBuffer.allocate(0);
+    private Revision position = Revision.FIRST;
     private boolean finished;
 
     /** The image was kept too long, and a pending compaction has removed a part of it. */
@@ -108,59 +110,83 @@ public final class StoreImage implements AutoCloseable {
         return buckets;
     }
 
+    /** Receives the lengths of a pair. */
+    public interface Lengths {
+        void pair(int keyBytes, int valueBytes);
+    }
+
+    private interface RecordVisitor {
+        void visit(ReadTxn txn, byte[] key, ByteBuffer stored);
+    }
+
     /**
-     * Passes the next pairs of the bucket with the revisions to the consumer, in order, after the transaction that read
-     * them has ended. Returns false if there are no more pairs.
+     * Passes the next pairs of the bucket with the revisions to the consumer, in order. The consumer runs within a
+     * transaction: it must not block, and a value is valid only until it returns.
      *
+     * @return false if there are no more pairs
      * @throws LostException when the image was kept too long
      */
     public boolean next(Consumer<Pair> consumer) {
+        return visit((txn, key, stored) -> consumer.accept(new Pair(ByteBuffer.wrap(key), original(txn, stored))));
+    }
+
+    /** As {@link #next}, but passes only the lengths, for which no value is decompressed. */
+    public boolean nextLengths(Lengths lengths) {
+        return visit((txn, key, stored) -> lengths.pair(key.length, CompressedKeyValue.length(stored)));
+    }
+
+    private ByteBuffer original(ReadTxn txn, ByteBuffer stored) {
+        if (!CompressedKeyValue.isCompressed(stored)) {
+            return stored;
+        }
+        int length = CompressedKeyValue.length(stored);
+        if (decompressed.capacity() < length) {
+            decompressed = ByteBuffer.allocate(length);
+        }
+        state.revisions().copy(txn, stored, decompressed.clear());
+        return decompressed.flip();
+    }
+
+    private boolean visit(RecordVisitor visitor) {
         if (finished) {
             return false;
         }
-        List<Pair> piece = new ArrayList<>();
+        int pairs = 0;
         try (ReadView view = state.stored();
                 Cursor cursor = view.txn().cursor(Layout.REV)) {
+            // If revisions were removed before this transaction started, the pin is marked as broken by now.
+            if (hold.isBroken()) {
+                throw new LostException();
+            }
             long bytes = 0;
-            boolean found = cursor.seek(position);
-            while (found && bytes < PIECE_BYTES && piece.size() < PIECE_PAIRS_MAX) {
+            boolean found = cursor.seek(Layout.revisionKey(position));
+            while (found && bytes < PIECE_BYTES && pairs < PIECE_PAIRS_MAX) {
                 Revision at = Layout.revisionAt(cursor.key(), 0);
                 if (at.main() > lastRevision) {
                     break;
                 }
-                Pair pair = pair(at, cursor.value());
-                piece.add(pair);
-                bytes += pair.value().remaining();
-                position = Layout.revisionKey(at.main(), at.sub() + 1);
+                ByteBuffer record = cursor.value();
+                ByteBuffer stored = RevisionRecord.stored(record);
+                bytes += CompressedKeyValue.length(stored);
+                pairs++;
+                visitor.visit(view.txn(), EtcdRevision.encode(at, RevisionRecord.isTombstone(record)), stored);
+                position = new Revision(at.main(), at.sub() + 1);
                 found = cursor.next();
             }
         }
-        // If revisions were removed before this transaction started, the pin is marked as broken by now.
-        if (hold.isBroken()) {
-            throw new LostException();
-        }
-        finished = piece.isEmpty();
-        piece.forEach(consumer);
+        finished = pairs == 0;
         return !finished;
-    }
-
-    private static Pair pair(Revision at, ByteBuffer record) {
-        byte[] key = EtcdRevision.encode(at, RevisionRecord.isTombstone(record));
-        ByteBuffer keyValue = RevisionRecord.keyValueBuffer(record);
-        byte[] value = new byte[keyValue.remaining()];
-        keyValue.get(value);
-        return new Pair(ByteBuffer.wrap(key), ByteBuffer.wrap(value));
     }
 
     /** Starts again at the first revision. */
     public void rewind() {
-        position = Layout.revisionKey(0, 0);
+        position = Revision.FIRST;
         finished = false;
     }
 
     /** Allows the compaction of what was read so far. {@link #rewind} must not be called afterwards. */
     public void release() {
-        hold.releaseBefore(Layout.revisionAt(ByteBuffer.wrap(position), 0).main());
+        hold.releaseBefore(position.main());
     }
 
     /** Allows compaction to continue. Idempotent. */

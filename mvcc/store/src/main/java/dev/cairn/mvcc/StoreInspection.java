@@ -6,6 +6,7 @@ import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.TableRef;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The first pass checks the checksum of every record and the number of records in each table. Only if it finds no
  * problem, the references between the tables are checked: the newest version and the superseded versions of a key exist
  * and belong to it; every revision belongs to a key; the number of keys matches the recorded one; a key is attached to
- * an existing lease; the chunks of long keys are complete; and no compaction was completed that had not been requested.
+ * an existing lease; the chunks of long keys are complete; compressed values can be restored; and no compaction was
+ * completed that had not been requested.
  */
 public final class StoreInspection {
     private static final int RECORDS_PER_NOTE = 4096;
@@ -30,6 +32,7 @@ public final class StoreInspection {
     private static final int SHOWN_BYTES = 100;
 
     private final Backend backend;
+    private final RevisionReader revisions;
     private final Listener listener;
     private long problems;
 
@@ -41,8 +44,9 @@ public final class StoreInspection {
 
     private long named;
 
-    private StoreInspection(Backend backend, Listener listener) {
+    private StoreInspection(Backend backend, RevisionReader revisions, Listener listener) {
         this.backend = backend;
+        this.revisions = revisions;
         this.listener = listener;
     }
 
@@ -73,8 +77,9 @@ public final class StoreInspection {
      */
     public static Result run(StoreOptions options, Listener listener) {
         StoreFailure failure = new StoreFailure(cause -> {});
-        try (Backend backend = new ChecksummedBackend(options.backend().open(Layout.TABLES), Layout.TABLES, failure)) {
-            return new StoreInspection(backend, listener).run();
+        try (Backend backend = new ChecksummedBackend(options.backend().open(Layout.TABLES), Layout.TABLES, failure);
+                RevisionReader revisions = new RevisionReader(failure)) {
+            return new StoreInspection(backend, revisions, listener).run();
         }
     }
 
@@ -91,6 +96,7 @@ public final class StoreInspection {
                 checkSuperseded(txn);
                 checkRevisions(txn, recovered);
                 checkNamed();
+                checkCompression(txn);
                 checkNodes(txn);
                 checkCompaction(recovered);
             }
@@ -197,9 +203,7 @@ public final class StoreInspection {
                 && keyValue.create() == state.create()
                 && keyValue.version() == state.version()
                 && keyValue.lease() == state.lease()
-                && (state.keyValueBytes() == 0
-                        || state.keyValueBytes()
-                                == RevisionRecord.keyValueBuffer(record).remaining());
+                && (state.keyValueBytes() == 0 || state.keyValueBytes() == RevisionRecord.keyValueBytes(record));
         if (!same) {
             problem(place + ": does not match the record in table rev, which belongs to " + shown(keyValue.key()));
         }
@@ -256,7 +260,7 @@ public final class StoreInspection {
                 Revision at = Layout.revisionAt(cursor.key(), 0);
                 ByteBuffer record = cursor.value();
                 boolean tombstone = RevisionRecord.isTombstone(record);
-                if (!RevisionRecord.keyValueBuffer(record).hasRemaining()) {
+                if (RevisionRecord.keyValueBytes(record) == 0) {
                     // The mark of a revision that has no changes.
                     continue;
                 }
@@ -328,6 +332,27 @@ public final class StoreInspection {
         }
     }
 
+    /** Decompresses every value, and compares the saved bytes with the recorded ones. */
+    private void checkCompression(ReadTxn txn) {
+        DictionaryTable dictionaries = DictionaryTable.read(txn);
+        long all = txn.entries(Layout.REV);
+        long checked = 0;
+        try (Cursor cursor = txn.cursor(Layout.REV)) {
+            for (boolean found = cursor.first(); found; found = cursor.next()) {
+                note("rev (values)", checked++, all);
+                dictionaries.removed(RevisionRecord.stored(cursor.value()));
+                try {
+                    revisions.keyValueBuffer(txn, cursor.value());
+                } catch (DamagedStoreException e) {
+                    problem("table rev, revision " + Layout.revisionAt(cursor.key(), 0) + ": " + e.damage());
+                }
+            }
+        }
+        if (!dictionaries.isUnused()) {
+            problem("table store: the bytes saved by compression do not match the records in table rev");
+        }
+    }
+
     private void checkNamed() {
         if (problems == 0 && named != owned) {
             problem("table rev has " + owned + " versions, but keys and newer versions refer to " + named);
@@ -380,7 +405,7 @@ public final class StoreInspection {
 
     private @Nullable KeyValueFields decode(Revision at, ByteBuffer record) {
         try {
-            return KeyValueFields.decode(RevisionRecord.keyValueBuffer(record));
+            return KeyValueFields.decode(CompressedKeyValue.fields(RevisionRecord.stored(record)));
         } catch (IOException | IllegalArgumentException e) {
             problem("table rev, revision " + at + ": invalid key-value: " + e.getMessage());
             return null;

@@ -48,6 +48,7 @@ public final class StoreLoader implements AutoCloseable {
     private static final int SUPERSEDED_BYTES = 64;
 
     private final Backend backend;
+    private final RevisionWriter writer;
 
     private final List<ImportedRevision> batch = new ArrayList<>();
     private final List<Row> pairs = new ArrayList<>();
@@ -83,8 +84,9 @@ public final class StoreLoader implements AutoCloseable {
         }
     }
 
-    private StoreLoader(Backend backend) {
+    private StoreLoader(Backend backend, StoreFailure failure) {
         this.backend = backend;
+        this.writer = new RevisionWriter(failure);
     }
 
     /**
@@ -100,7 +102,7 @@ public final class StoreLoader implements AutoCloseable {
                 ChecksummedBackend.forLoading(options.backend().openForLoading(Layout.TABLES), Layout.TABLES, failure);
         try {
             checkEmpty(backend);
-            return new StoreLoader(backend);
+            return new StoreLoader(backend, failure);
         } catch (RuntimeException e) {
             backend.close();
             throw e;
@@ -194,17 +196,20 @@ public final class StoreLoader implements AutoCloseable {
                 SmallTables.write(txn, SmallTables.stored(row.table()), row.key(), row.value());
             }
             lookUp(txn);
+            writer.trainIfDue();
+            RevisionWriter.Batch records = writer.begin(txn);
             for (ImportedRevision each : batch) {
                 Slot slot = slots.get(each.key());
                 KeyState before = slot == null ? mark : slot.newest;
                 KeyState state = each.state(before);
-                write(txn, each, state, before);
+                write(records, each, state, before);
                 if (slot == null) {
                     mark = state;
                 } else {
                     slot.newest = state;
                 }
             }
+            records.finish();
             if (slotBytes >= KEYS_BYTES_MAX) {
                 writeKeys(txn);
             }
@@ -256,7 +261,7 @@ public final class StoreLoader implements AutoCloseable {
         slotBytes = 0;
     }
 
-    private void write(WriteTxn txn, ImportedRevision each, KeyState state, @Nullable KeyState before) {
+    private void write(RevisionWriter.Batch records, ImportedRevision each, KeyState state, @Nullable KeyState before) {
         boolean lived = before != null && !before.tombstone();
         Version version = new Version(
                 each.key(),
@@ -265,8 +270,7 @@ public final class StoreLoader implements AutoCloseable {
                 before == null ? null : before.revision(),
                 before != null && before.tombstone(),
                 null);
-        RevisionRecord.encode(
-                version, txn.append(Layout.REV, Layout.revisionKey(each.revision()), RevisionRecord.bytes(version)));
+        records.append(version);
         if (each.key().isEmpty()) {
             return;
         }
@@ -312,6 +316,7 @@ public final class StoreLoader implements AutoCloseable {
     public void close() {
         if (!closed) {
             closed = true;
+            writer.close();
             backend.close();
         }
     }

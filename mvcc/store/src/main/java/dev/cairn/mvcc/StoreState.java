@@ -2,6 +2,7 @@ package dev.cairn.mvcc;
 
 import dev.cairn.mvcc.KvException.Reason;
 import dev.cairn.mvcc.backend.Backend;
+import dev.cairn.mvcc.backend.ReadTxn;
 
 /**
  * The state shared by the parts of a store: the backend, the overlay on top of it, and the two revisions that limit
@@ -20,6 +21,7 @@ final class StoreState {
     private record Base(BufferedIndex backend, Overlay overlay, KeyCounts counts) {}
 
     private final StoreFailure failure;
+    private final RevisionReader revisions;
 
     private volatile Base base;
 
@@ -27,6 +29,9 @@ final class StoreState {
     private volatile long current;
     private volatile long compacted;
     private volatile long keys;
+
+    /** Written under the flusher's lock. */
+    private volatile long savedBytes;
 
     private volatile boolean closed;
 
@@ -36,6 +41,8 @@ final class StoreState {
         this.current = current;
         this.compacted = compacted;
         this.keys = keys;
+        this.revisions = new RevisionReader(failure);
+        refreshSavedBytes();
     }
 
     BufferedIndex backend() {
@@ -61,7 +68,24 @@ final class StoreState {
         compacted = Math.max(compacted, recovered.compacted());
         base = new Base(newer, new Overlay(), new KeyCounts(base.counts().sizes()));
         publish(recovered.current(), recovered.keys());
+        refreshSavedBytes();
         return before;
+    }
+
+    RevisionReader revisions() {
+        return revisions;
+    }
+
+    /** See {@link DictionaryTable#savedBytes}. */
+    long savedBytes() {
+        return savedBytes;
+    }
+
+    /** Called after each commit that changes the table {@code rev}. */
+    void refreshSavedBytes() {
+        try (ReadTxn txn = backend().read()) {
+            savedBytes = DictionaryTable.read(txn).savedBytes();
+        }
     }
 
     long current() {
@@ -94,7 +118,7 @@ final class StoreState {
             Base at = base;
             Overlay.View view = at.overlay().view();
             try {
-                return new ReadView(view, at.backend().read(), at.counts(), failure);
+                return new ReadView(view, at.backend().read(), at.counts(), revisions, failure);
             } catch (IllegalStateException e) {
                 // Either the whole store is closed, or only this backend, because it was replaced after {@code base}
                 // was read.
@@ -134,6 +158,7 @@ final class StoreState {
                         new Overlay.View(new OverlayGeneration(), null),
                         at.backend().read(),
                         at.counts(),
+                        revisions,
                         failure);
             } catch (IllegalStateException e) {
                 if (at == base) {

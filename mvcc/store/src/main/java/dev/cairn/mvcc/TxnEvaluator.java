@@ -174,7 +174,10 @@ final class TxnEvaluator {
     private static boolean holds(Compare compare, @Nullable RangeCursor key) {
         int order = switch (compare.getTarget()) {
             case VALUE ->
-                key == null ? 0 : KeyRange.KEY_ORDER.compare(key.decoded().getValue(), compare.getValue());
+                key == null
+                        ? 0
+                        : KeyRange.KEY_ORDER.compare(
+                                KeyValues.decode(key.keyValue()).getValue(), compare.getValue());
             case CREATE -> Long.compare(key == null ? 0 : key.create(), compare.getCreateRevision());
             case MOD -> Long.compare(key == null ? 0 : key.revision().main(), compare.getModRevision());
             case VERSION -> Long.compare(key == null ? 0 : key.versionNumber(), compare.getVersion());

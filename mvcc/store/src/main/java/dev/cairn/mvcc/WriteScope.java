@@ -117,13 +117,12 @@ final class WriteScope implements AutoCloseable {
         if (old.tombstone() || !retention.isRead()) {
             return;
         }
-        ByteBuffer keyValue = view.keyValueBuffer(old.revision(), old.id());
         if (!previous.isFull()) {
-            previous.keep(ByteString.copyFrom(keyValue));
+            previous.keep(ByteString.copyFrom(view.keyValueBuffer(old.revision(), old.id())));
             return;
         }
         try {
-            previous.defer(old.revision(), old.id(), keyValue.remaining());
+            previous.defer(old.revision(), old.id(), view.keyValueBytes(old.revision(), old.id()));
         } catch (KvException e) {
             retention.giveUp();
         }

@@ -138,7 +138,7 @@ class MvccStoreCrashTest {
             txn.addSuccess(RequestOp.newBuilder()
                     .setRequestPut(PutRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8("long" + i))
-                            .setValue(ByteString.copyFromUtf8("of " + index))));
+                            .setValue(ByteString.copyFromUtf8(("of " + index).repeat(i % 10 == 0 ? 200 : 1)))));
         }
         store.txn(txn.build());
     }
@@ -156,7 +156,8 @@ class MvccStoreCrashTest {
             random.nextBytes(value);
             store.put(PutRequest.newBuilder()
                     .setKey(key)
-                    .setValue(ByteString.copyFrom(value))
+                    .setValue(
+                            what < 30 ? Documents.of((int) (index / 500), 20_000, random) : ByteString.copyFrom(value))
                     .build());
         } else if (what < 98) {
             store.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());

@@ -206,6 +206,10 @@ class MvccStoreModelTest {
         }
 
         private ByteString value() {
+            if (random.nextInt(5) == 0) {
+                return Documents.of(random.nextInt(2), random.nextInt(4000), random);
+            }
+
             byte[] value = new byte[random.nextInt(4) == 0 ? 0 : random.nextInt(random.nextInt(20) == 0 ? 9000 : 40)];
             random.nextBytes(value);
             return ByteString.copyFrom(value);

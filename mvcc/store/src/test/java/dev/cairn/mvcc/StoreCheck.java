@@ -26,12 +26,17 @@ final class StoreCheck {
     static void check(Backend backend, boolean formatOne) {
         try (ReadTxn txn = backend.read()) {
             Map<Revision, RevisionRecord> records = new HashMap<>();
+            DictionaryTable dictionaries = DictionaryTable.read(txn);
             try (Cursor cursor = txn.cursor(Layout.REV)) {
                 for (boolean found = cursor.first(); found; found = cursor.next()) {
                     Revision at = Layout.revisionAt(cursor.key(), 0);
                     records.put(at, RevisionRecord.decode(at, cursor.value()));
+                    dictionaries.removed(RevisionRecord.stored(cursor.value()));
                 }
             }
+            assertThat(dictionaries.isUnused())
+                    .as("the saved bytes match the records")
+                    .isTrue();
             Set<Revision> named = new HashSet<>();
             Set<Revision> milestones = new HashSet<>();
             long live = 0;
@@ -49,17 +54,13 @@ final class StoreCheck {
                     assertThat(record.id()).isEqualTo(state.id());
                     assertThat(record.tombstone()).isEqualTo(state.tombstone());
                     assertThat(record.step()).isEqualTo(state.step());
-                    var keyValue = KeyValues.decode(record.keyValue());
-                    assertThat(keyValue.getKey()).isEqualTo(key);
-                    assertThat(keyValue.getCreateRevision()).isEqualTo(state.create());
-                    assertThat(keyValue.getVersion()).isEqualTo(state.version());
-                    assertThat(keyValue.getLease()).isEqualTo(state.lease());
+                    var keyValue = record.fields();
+                    assertThat(keyValue.key()).isEqualTo(key);
+                    assertThat(keyValue.create()).isEqualTo(state.create());
+                    assertThat(keyValue.version()).isEqualTo(state.version());
+                    assertThat(keyValue.lease()).isEqualTo(state.lease());
                     if (!(formatOne && state.keyValueBytes() == 0)) {
-                        assertThat(state.keyValueBytes())
-                                .isEqualTo(
-                                        state.tombstone()
-                                                ? 0
-                                                : record.keyValue().size());
+                        assertThat(state.keyValueBytes()).isEqualTo(state.tombstone() ? 0 : record.keyValueBytes());
                     }
                     assertThat(named.add(state.revision())).isTrue();
                     live += state.tombstone() ? 0 : 1;

@@ -139,7 +139,7 @@ final class DumpTableCommand implements Callable<Integer> {
 
     private boolean revisions(StoreImage image) throws IOException {
         List<StoreImage.Pair> piece = new ArrayList<>();
-        while (image.next(piece::add)) {
+        while (image.next(pair -> piece.add(new StoreImage.Pair(pair.key(), ByteBuffer.wrap(bytes(pair.value())))))) {
             for (StoreImage.Pair pair : piece) {
                 if (!showIfWanted(pair)) {
                     return false;

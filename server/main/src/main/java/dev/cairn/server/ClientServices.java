@@ -93,7 +93,7 @@ final class ClientServices {
                                         () -> core.cluster.view().storageVersion(),
                                         backups,
                                         instruments::snapshotSent))
-                        .bindService())));
+                        .bind())));
     }
 
     /** The services for the client port. */

@@ -82,7 +82,7 @@ final class MetricsBinder
         // -1 before the first compaction, as in etcd.
         metrics.mvcc.compactRevision.follow(() -> store.compactedRevision() <= 0 ? -1 : store.compactedRevision());
         metrics.mvcc.keysTotal.follow(store::keys);
-        metrics.mvcc.dbTotalSizeInBytes.follow(store::sizeOnDisk);
+        metrics.mvcc.dbTotalSizeInBytes.follow(store::totalSize);
         metrics.mvcc.dbTotalSizeInUseInBytes.follow(store::sizeInUse);
         metrics.mvcc.watchStreamTotal.follow(watches::streams);
         metrics.mvcc.watcherTotal.follow(watches::watchers);

@@ -45,6 +45,7 @@ final class QueueMetrics {
     void follow(MvccStore store) {
         metrics.queueBytes.with("store-overlay").follow(store::overlayBytes);
         metrics.queueBytesMax.with("store-overlay").set(store.overlayBytesMax());
+        metrics.compressionSavedBytes.follow(store::savedBytes);
         metrics.lmdbPageSizeBytes.follow(() -> store.storage().pageBytes());
         metrics.lmdbPages.follow(() -> store.storage().pages());
         metrics.lmdbPagesFree.follow(() -> store.storage().pagesFree());

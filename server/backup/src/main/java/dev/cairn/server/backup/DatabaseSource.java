@@ -64,8 +64,10 @@ final class DatabaseSource implements AutoCloseable {
     private static final class Made implements WritableByteChannel {
         private ByteBuffer bytes = ByteBuffer.allocate(1 << 20);
 
+        private int taken;
+
         int size() {
-            return bytes.position();
+            return bytes.position() - taken;
         }
 
         @Override
@@ -83,11 +85,13 @@ final class DatabaseSource implements AutoCloseable {
 
         /** Moves as many bytes as there are, or as fit. */
         void take(ByteBuffer to) {
-            bytes.flip();
-            int count = Math.min(bytes.remaining(), to.remaining());
-            to.put(bytes.slice(bytes.position(), count));
-            bytes.position(bytes.position() + count);
-            bytes.compact();
+            int count = Math.min(size(), to.remaining());
+            to.put(bytes.array(), taken, count);
+            taken += count;
+            if (size() == 0) {
+                bytes.clear();
+                taken = 0;
+            }
         }
 
         @Override
@@ -104,6 +108,9 @@ final class DatabaseSource implements AutoCloseable {
         void bucket(byte[] name) throws IOException;
 
         void pair(ByteBuffer key, ByteBuffer value) throws IOException;
+
+        /** Takes the next piece of the revisions. Returns false if there is none. */
+        boolean revisions();
     }
 
     /** Measures the next piece of the image. Returns true when all of it has been measured. */
@@ -120,6 +127,11 @@ final class DatabaseSource implements AutoCloseable {
             @Override
             public void pair(ByteBuffer key, ByteBuffer value) {
                 plan.pair(key.remaining(), value.remaining());
+            }
+
+            @Override
+            public boolean revisions() {
+                return image.nextLengths(plan::pair);
             }
         });
         if (!more) {
@@ -164,6 +176,11 @@ final class DatabaseSource implements AutoCloseable {
                 public void pair(ByteBuffer key, ByteBuffer value) throws IOException {
                     out.pair(key, value);
                 }
+
+                @Override
+                public boolean revisions() {
+                    return image.next(unchecked(this));
+                }
             });
             image.release();
             if (!more) {
@@ -188,7 +205,7 @@ final class DatabaseSource implements AutoCloseable {
                     target.pair(pair.key(), pair.value());
                 }
             }
-            insideRevisions = at.revisions() && image.next(unchecked(target));
+            insideRevisions = at.revisions() && target.revisions();
             if (!insideRevisions) {
                 bucket++;
             }

@@ -24,6 +24,9 @@ final class SnapshotStream implements AutoCloseable {
     /** The payload of a message, as in etcd. */
     static final int CHUNK_BYTES = 32 << 10;
 
+    /** This many messages are generated before the first is sent, so that the event loop is woken once for all. */
+    private static final int CHUNKS_AT_ONCE = 8;
+
     /** How long the thread works on one stream before it serves the next. */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -119,16 +122,19 @@ final class SnapshotStream implements AutoCloseable {
                     .log();
             return;
         }
-        ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, remaining));
-        from.fill(chunk);
-        if (chunk.hasRemaining()) {
+        ByteBuffer chunks = ByteBuffer.allocate((int) Math.min(CHUNKS_AT_ONCE * CHUNK_BYTES, remaining));
+        from.fill(chunks);
+        if (chunks.hasRemaining()) {
             throw new IllegalStateException(remaining + " bytes of the snapshot are missing");
         }
-        remaining -= chunk.capacity();
-        digest.update(chunk.flip());
-        call.onNext(message.setRemainingBytes(remaining)
-                .setBlob(UnsafeByteOperations.unsafeWrap(chunk.flip()))
-                .build());
+        digest.update(chunks.array());
+        for (int offset = 0; offset < chunks.capacity(); offset += CHUNK_BYTES) {
+            int length = Math.min(CHUNK_BYTES, chunks.capacity() - offset);
+            remaining -= length;
+            call.onNext(message.setRemainingBytes(remaining)
+                    .setBlob(UnsafeByteOperations.unsafeWrap(chunks.array(), offset, length))
+                    .build());
+        }
     }
 
     private Progress fail(Status status, RuntimeException cause) {

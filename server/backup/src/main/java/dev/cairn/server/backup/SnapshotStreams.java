@@ -24,7 +24,7 @@ public final class SnapshotStreams {
     public static final int STREAMS_MAX = 16;
 
     /** How many bytes the transport may buffer before a stream pauses. */
-    private static final int WAITING_BYTES_MAX = 8 * SnapshotStream.CHUNK_BYTES;
+    private static final int WAITING_BYTES_MAX = 16 * SnapshotStream.CHUNK_BYTES;
 
     private final MvccStore store;
     private final Supplier<String> storageVersion;

@@ -36,8 +36,10 @@ import dev.cairn.server.defragment.Defragmentation;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.LeadershipTransfer;
 import dev.cairn.server.version.Downgrades;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +99,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         StatusResponse.Builder response = StatusResponse.newBuilder()
                 .setHeader(headers.current())
                 .setVersion(EtcdVersion.SERVER)
-                .setDbSize(store.sizeOnDisk())
+                .setDbSize(store.totalSize())
                 .setDbSizeInUse(store.sizeInUse())
                 .setDbSizeQuota(quota.limitBytes())
                 .setLeader(status.leader())
@@ -192,6 +194,12 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 Calls.refuse(call, EtcdError.of(e));
             }
         });
+    }
+
+    /** Creates the service definition. */
+    public ServerServiceDefinition bind() {
+        return ServiceDefinitions.replace(
+                bindService(), SnapshotMarshaller.METHOD, ServerCalls.asyncServerStreamingCall(this::snapshot));
     }
 
     @Override

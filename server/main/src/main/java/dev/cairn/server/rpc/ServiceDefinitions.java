@@ -1,6 +1,8 @@
 package dev.cairn.server.rpc;
 
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import java.util.List;
 
@@ -20,5 +22,16 @@ final class ServiceDefinitions {
                     .orElse(method));
         }
         return service.build();
+    }
+
+    /** The service with another descriptor and handler for one of its methods. */
+    static <Q, R> ServerServiceDefinition replace(
+            ServerServiceDefinition service, MethodDescriptor<Q, R> method, ServerCallHandler<Q, R> handler) {
+        ServerServiceDefinition.Builder bound =
+                ServerServiceDefinition.builder(describe(service.getServiceDescriptor(), method));
+        service.getMethods().stream()
+                .filter(each -> !each.getMethodDescriptor().getFullMethodName().equals(method.getFullMethodName()))
+                .forEach(bound::addMethod);
+        return bound.addMethod(method, handler).build();
     }
 }

@@ -19,7 +19,7 @@ public final class Defragmentation {
 
     /** Defragments the store before the member serves, if that frees at least this many bytes. */
     public void runAtStart(long thresholdBytes) {
-        long free = store.sizeOnDisk() - store.sizeInUse();
+        long free = store.totalSize() - store.sizeInUse();
         if (free < thresholdBytes) {
             sizes(LOG.atInfo().setMessage("Skipping defragmentation"))
                     .addKeyValue("bootstrap-defrag-threshold-bytes", thresholdBytes)
@@ -32,21 +32,21 @@ public final class Defragmentation {
 
     /** Copies the store. Requests continue to be served meanwhile. */
     public void run() {
-        long diskBefore = store.sizeOnDisk();
+        long diskBefore = store.totalSize();
         long usedBefore = store.sizeInUse();
         long start = System.nanoTime();
         sizes(LOG.atInfo().setMessage("defragmenting")).log();
         store.defragment();
         sizes(LOG.atInfo()
                         .setMessage("finished defragmenting directory")
-                        .addKeyValue("current-db-size-bytes-diff", store.sizeOnDisk() - diskBefore)
+                        .addKeyValue("current-db-size-bytes-diff", store.totalSize() - diskBefore)
                         .addKeyValue("current-db-size-in-use-bytes-diff", store.sizeInUse() - usedBefore))
                 .addKeyValue("took", Duration.ofNanos(System.nanoTime() - start))
                 .log();
     }
 
     private LoggingEventBuilder sizes(LoggingEventBuilder line) {
-        long disk = store.sizeOnDisk();
+        long disk = store.totalSize();
         long used = store.sizeInUse();
         return line.addKeyValue("current-db-size-bytes", disk)
                 .addKeyValue("current-db-size", HumanBytes.text(disk))

@@ -8,6 +8,7 @@ public final class CairnMetrics {
     public final Gauge lmdbMapSizeBytes;
     public final Gauge lmdbReaders;
     public final Gauge lmdbReadersMax;
+    public final Gauge compressionSavedBytes;
     public final Family<Gauge> queueEntries;
     public final Family<Gauge> queueEntriesMax;
     public final Family<Gauge> queueBytes;
@@ -21,6 +22,8 @@ public final class CairnMetrics {
         lmdbMapSizeBytes = registry.gauge("cairn_lmdb_map_size_bytes", "Maximum size of the database.");
         lmdbReaders = registry.gauge("cairn_lmdb_readers", "Open read transactions.");
         lmdbReadersMax = registry.gauge("cairn_lmdb_readers_max", "Maximum number of concurrent read transactions.");
+        compressionSavedBytes = registry.gauge(
+                "cairn_compression_saved_bytes", "Bytes by which compression shortens the stored values.");
         queueEntries = registry.gauges("cairn_queue_entries", "Pending entries of a bounded queue.", "queue");
         queueEntriesMax = registry.gauges(
                 "cairn_queue_entries_max", "Maximum number of pending entries of a bounded queue.", "queue");
