@@ -191,6 +191,8 @@ public final class Main {
         AtomicBoolean stopping = new AtomicBoolean();
         CompletableFuture<ClientPort.Content> content = new CompletableFuture<>();
         EventLoops loops = EventLoops.open();
+        long trimMillis = HeapTrimmer.INTERVAL.toMillis();
+        loops.group().scheduleWithFixedDelay(HeapTrimmer.ofProcess(), trimMillis, trimMillis, TimeUnit.MILLISECONDS);
         CompletableFuture<HttpHandler> peerContent = new CompletableFuture<>();
         CompletableFuture<EtcdServer> member = new CompletableFuture<>();
         PeerTls peerTls = PeerTls.of(config);

@@ -1,0 +1,58 @@
+package dev.cairn.server;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Returns memory to the system after a burst of large writes. Such writes reach the old generation, which the serial
+ * and parallel collectors let grow to its limit and keep. A full collection shrinks it but stops all requests, so it is
+ * requested only while the process is nearly idle, and only if the heap has doubled since the last one.
+ *
+ * <p>Confined to the thread that runs it, every {@link #INTERVAL}.
+ */
+final class HeapTrimmer implements Runnable {
+    static final Duration INTERVAL = Duration.ofSeconds(3);
+
+    /** A tenth of one core. */
+    private static final long IDLE_CPU_NANOS = INTERVAL.toNanos() / 10;
+
+    private static final long GROWTH_BYTES_MIN = 128 << 20;
+
+    private final LongSupplier heapBytes;
+    private final LongSupplier cpuNanos;
+    private final Runnable collect;
+    private long trimmedBytes;
+    private long lastCpuNanos;
+
+    HeapTrimmer(LongSupplier heapBytes, LongSupplier cpuNanos, Runnable collect) {
+        this.heapBytes = heapBytes;
+        this.cpuNanos = cpuNanos;
+        this.collect = collect;
+        this.trimmedBytes = heapBytes.getAsLong();
+    }
+
+    static HeapTrimmer ofProcess() {
+        // Without a CPU time, the process counts as always busy.
+        return new HeapTrimmer(
+                Runtime.getRuntime()::totalMemory,
+                () -> ProcessHandle.current()
+                        .info()
+                        .totalCpuDuration()
+                        .map(Duration::toNanos)
+                        .orElseGet(System::nanoTime),
+                System::gc);
+    }
+
+    @Override
+    public void run() {
+        if (heapBytes.getAsLong() - trimmedBytes < Math.max(trimmedBytes, GROWTH_BYTES_MIN)) {
+            return;
+        }
+        long before = lastCpuNanos;
+        lastCpuNanos = cpuNanos.getAsLong();
+        if (lastCpuNanos - before <= IDLE_CPU_NANOS) {
+            collect.run();
+            trimmedBytes = heapBytes.getAsLong();
+        }
+    }
+}

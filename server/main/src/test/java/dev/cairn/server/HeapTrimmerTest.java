@@ -1,0 +1,37 @@
+package dev.cairn.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class HeapTrimmerTest {
+    private long heapMebibytes = 130;
+    private long cpuNanos;
+    private int collections;
+    private final HeapTrimmer trimmer = new HeapTrimmer(() -> heapMebibytes << 20, () -> cpuNanos, () -> collections++);
+
+    private void run(int cpuPercent) {
+        for (int i = 0; i < 5; i++) {
+            cpuNanos += HeapTrimmer.INTERVAL.toNanos() * cpuPercent / 100;
+            trimmer.run();
+        }
+    }
+
+    @Test
+    void shouldCollectOnceAfterABurstEvenIfTheHeapStaysLarge() {
+        heapMebibytes = 2000;
+        run(50);
+        assertThat(collections).isZero();
+
+        run(2);
+        assertThat(collections).isOne();
+    }
+
+    @Test
+    void shouldLeaveAHeapThatHasGrownLittle() {
+        heapMebibytes = 250;
+        run(0);
+
+        assertThat(collections).isZero();
+    }
+}
