@@ -91,7 +91,7 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--group",
             description = "Runs only the workloads of this group; may be repeated. One of: hot, ranges, watch, leases,"
-                    + " cluster, tls, housekeeping, restart, memory")
+                    + " cluster, tls, disk, kubernetes, housekeeping, restart, memory")
     private List<String> groups = List.of();
 
     @Option(names = "--list", description = "Lists the workloads with their targets, and exits.")

@@ -44,6 +44,12 @@ public final class OpenLoop implements AutoCloseable {
             return nanos.getValueAtPercentile(percentile) / 1e6;
         }
 
+        /** In milliseconds; throws like {@link #withoutFailure}. */
+        public double p99WithoutFailure() throws IOException {
+            withoutFailure();
+            return millis(99);
+        }
+
         /** The number of requests that took longer. */
         public long longerThan(double millis) {
             long from = Math.min(HIGHEST_NANOS, (long) (millis * 1e6));

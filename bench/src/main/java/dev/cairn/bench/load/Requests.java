@@ -1,6 +1,8 @@
 package dev.cairn.bench.load;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.bench.load.OpenLoop.Request;
+import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -39,13 +41,25 @@ public final class Requests {
     }
 
     public static Request get(boolean serializable) {
+        return get(number -> Keys.key(number * STRIDE % Keys.SPACE), serializable);
+    }
+
+    static Request get(LongFunction<ByteString> key, boolean serializable) {
         return (channel, number, answer) -> {
             RangeRequest range = RangeRequest.newBuilder()
-                    .setKey(Keys.key(number * STRIDE % Keys.SPACE))
+                    .setKey(key.apply(number))
                     .setSerializable(serializable)
                     .build();
             call(channel, KVGrpc.getRangeMethod(), range, answer);
         };
+    }
+
+    /** A compaction that is answered after the revisions are removed. */
+    public static CompactionRequest physicalCompaction(long revision) {
+        return CompactionRequest.newBuilder()
+                .setRevision(revision)
+                .setPhysical(true)
+                .build();
     }
 
     /** Alternates between two requests. */

@@ -31,6 +31,7 @@ public final class Members implements Channels, AutoCloseable {
     private final List<Server> all = new ArrayList<>();
     private final @Nullable SslContext tls;
     private double startMillis;
+    private @Nullable DiskLimit limit;
 
     private Members(Setting setting, Path fixtures, Path directory) throws IOException {
         this.setting = setting;
@@ -83,6 +84,10 @@ public final class Members implements Channels, AutoCloseable {
         }
         for (Server server : all) {
             startMillis = Math.max(startMillis, server.awaitReady());
+        }
+        if (setting == Setting.LIMITED_DISK) {
+            limit = DiskLimit.of(directory);
+            limit.add(first().usage().pid());
         }
         if (all.size() > 1) {
             awaitAgreement();
@@ -225,5 +230,8 @@ public final class Members implements Channels, AutoCloseable {
     public void close() throws IOException {
         all.forEach(Server::close);
         Directories.remove(directory);
+        if (limit != null) {
+            limit.close();
+        }
     }
 }

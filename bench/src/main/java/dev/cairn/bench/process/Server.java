@@ -2,6 +2,7 @@ package dev.cairn.bench.process;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,10 +20,11 @@ public final class Server implements AutoCloseable {
     private static final int REMEMBERED_LINES = 20;
 
     /** More than any workload needs, and the same for both servers. */
-    private static final String QUOTA = "--quota-backend-bytes=" + (16L << 30);
+    private static final String QUOTA = "--quota-backend-bytes=" + (64L << 30);
 
     private final List<String> command;
     private final String target;
+    private final Path data;
     private volatile @Nullable Process process;
     private long launchedAtNanos;
 
@@ -35,6 +37,7 @@ public final class Server implements AutoCloseable {
     Server(Setting setting, Path binary, Path data, String name, Ports ports, String cluster, List<String> further) {
         String scheme = setting == Setting.TLS ? "https" : "http";
         target = ports.client();
+        this.data = data;
         command = new ArrayList<>(setting.prefix());
         command.addAll(List.of(
                 binary.toString(),
@@ -53,6 +56,12 @@ public final class Server implements AutoCloseable {
     public static Server on(Path binary, Path data) throws IOException {
         Ports ports = Ports.free(1).get(0);
         return new Server(Setting.PLAIN, binary, data, "default", ports, "default=" + ports.peerUrl(), List.of());
+    }
+
+    /** The length of the database file, ours or etcd's. */
+    public double storeFileBytes() throws IOException {
+        Path ours = data.resolve("member/lmdb/data.mdb");
+        return Files.size(Files.exists(ours) ? ours : data.resolve("member/snap/db"));
     }
 
     /** Host and port for clients. */

@@ -16,7 +16,9 @@ public enum Setting {
     /** Three members, without TLS. */
     THREE_MEMBERS,
     /** One member on a disk where every sync takes ten milliseconds longer. */
-    SLOW_DISK;
+    SLOW_DISK,
+    /** One member under a {@link DiskLimit}. */
+    LIMITED_DISK;
 
     private static final String SYNCS = "fsync,fdatasync,msync";
     private static final int DELAY_MICROS = 10_000;
@@ -48,6 +50,10 @@ public enum Setting {
 
     /** The reason why this machine does not support the setting; empty if it does. */
     public Optional<String> missing() {
+        if (this == LIMITED_DISK && !DiskLimit.isAvailable()) {
+            return Optional.of("limiting the disk needs root and the I/O controller of cgroups");
+        }
+
         return this == SLOW_DISK && !onPath("strace")
                 ? Optional.of("strace, which simulates the slow disk, is not installed")
                 : Optional.empty();

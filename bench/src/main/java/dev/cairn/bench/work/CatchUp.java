@@ -16,7 +16,7 @@ import java.io.IOException;
  * @param puts the number of puts that the follower misses
  */
 record CatchUp(Heading heading, int puts) implements Scenario {
-    private static final Figure TOOK = Figure.of("catching up", "s");
+    static final Figure TOOK = Figure.of("catching up", "s");
     private static final Figure CPU = Figure.of("CPU of the follower", "s");
 
     /** Makes the log entries large, but still numerous. */

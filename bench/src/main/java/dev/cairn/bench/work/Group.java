@@ -10,6 +10,8 @@ public enum Group {
     LEASES,
     CLUSTER,
     TLS,
+    DISK,
+    KUBERNETES,
     HOUSEKEEPING,
     RESTART,
     MEMORY;

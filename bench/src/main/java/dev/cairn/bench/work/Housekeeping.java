@@ -7,7 +7,6 @@ import dev.cairn.bench.load.Preload;
 import dev.cairn.bench.load.Requests;
 import dev.cairn.bench.process.Members;
 import dev.cairn.bench.process.Waiting;
-import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.DefragmentRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
@@ -93,11 +92,8 @@ record Housekeeping(Heading heading, int versions) implements Scenario {
                 usual.addTo(sample);
                 Watch watch = new Watch(sample, members, load, usual, WATCHED_SECONDS / plan.share());
                 watch.during(SNAPSHOT, () -> CountedAnswers.snapshot(channel));
-                CompactionRequest compaction = CompactionRequest.newBuilder()
-                        .setRevision(last)
-                        .setPhysical(true)
-                        .build();
-                watch.during(COMPACTION, () -> KVGrpc.newBlockingStub(channel).compact(compaction));
+                watch.during(
+                        COMPACTION, () -> KVGrpc.newBlockingStub(channel).compact(Requests.physicalCompaction(last)));
                 watch.during(
                         DEFRAGMENTATION,
                         () -> MaintenanceGrpc.newBlockingStub(channel)

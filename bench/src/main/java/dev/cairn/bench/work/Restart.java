@@ -1,5 +1,6 @@
 package dev.cairn.bench.work;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.bench.load.Keys;
 import dev.cairn.bench.load.Preload;
 import dev.cairn.bench.process.Members;
@@ -44,12 +45,12 @@ record Restart(Heading heading, int keys) implements Scenario {
             Preload.keys(filled, count);
             Preload.untilSnapshot(filled);
             // Warms up the client code, so that the measurement does not include it.
-            get(filled, count);
+            get(filled, Keys.key(count - 1));
         });
         Server server = members.first();
         try {
             double ready = server.start();
-            get(members, count);
+            get(members, Keys.key(count - 1));
             double read = (System.nanoTime() - server.launchedAtNanos()) / 1e6;
             Waiting.pause(SETTLE_MILLIS);
             return new Sample()
@@ -62,13 +63,13 @@ record Restart(Heading heading, int keys) implements Scenario {
         }
     }
 
-    private static void get(Members members, int count) throws IOException {
+    /** A linearizable read of a key that must exist. */
+    static void get(Members members, ByteString key) throws IOException {
         ManagedChannel channel = members.open(0);
         try {
-            RangeRequest last =
-                    RangeRequest.newBuilder().setKey(Keys.key(count - 1)).build();
-            if (KVGrpc.newBlockingStub(channel).range(last).getKvsCount() != 1) {
-                throw new IOException("last key not found");
+            RangeRequest request = RangeRequest.newBuilder().setKey(key).build();
+            if (KVGrpc.newBlockingStub(channel).range(request).getKvsCount() != 1) {
+                throw new IOException("key " + key.toStringUtf8() + " not found");
             }
         } finally {
             channel.shutdownNow();

@@ -44,10 +44,10 @@ public final class Workloads {
                     Heading.of(
                             "put, 1 client",
                             Group.HOT,
-                            Target.ratio(Figures.THROUGHPUT, 1.4),
+                            Target.ratio(Figures.THROUGHPUT, 1.5),
                             Target.ratio(Figures.CPU, 0.5),
                             Target.ratio(Figures.P50, 0.75),
-                            Target.ratio(Figures.P99, 1)),
+                            Target.ratio(Figures.P99, 0.9)),
                     Setting.PLAIN,
                     0,
                     1,
@@ -74,7 +74,18 @@ public final class Workloads {
                     with(PUT, "--val-size=10240", "--key-space-size=10000"),
                     2_000,
                     null),
-            many(Heading.of("put, 1000 clients", Group.HOT, WRITES), Setting.PLAIN, 0, PUT, 2_000, Requests.put()),
+            many(
+                    Heading.of(
+                            "put, 1000 clients",
+                            Group.HOT,
+                            Target.ratio(Figures.THROUGHPUT, 2),
+                            Target.ratio(Figures.CPU, 0.25),
+                            Target.ratio(Figures.P99, 0.7)),
+                    Setting.PLAIN,
+                    0,
+                    PUT,
+                    2_000,
+                    Requests.put()),
             many(
                     Heading.of("txn of one put, 1000 clients", Group.HOT, WRITES),
                     Setting.PLAIN,
@@ -155,6 +166,20 @@ public final class Workloads {
                             Target.ours(Leases.LAG, 1)),
                     900_000,
                     20),
+            load(
+                    Heading.of(
+                            "three members: put, 1 client",
+                            Group.CLUSTER,
+                            Target.ratio(Figures.THROUGHPUT, 1.5),
+                            Target.ratio(Figures.CPU, 0.5),
+                            Target.ratio(Figures.P99, 0.9)),
+                    Setting.THREE_MEMBERS,
+                    0,
+                    1,
+                    1,
+                    PUT,
+                    300,
+                    null),
             many(
                     Heading.of("three members: put, 1000 clients", Group.CLUSTER, OF_THREE),
                     Setting.THREE_MEMBERS,
@@ -172,7 +197,12 @@ public final class Workloads {
             new FailOver(
                     Heading.of("three members: the leader is killed", Group.CLUSTER, Target.ratio(FailOver.MEDIAN, 1)),
                     6),
-            new CatchUp(Heading.of("three members: one has missed 100,000 puts", Group.CLUSTER), 100_000),
+            new CatchUp(
+                    Heading.of(
+                            "three members: one has missed 100,000 puts",
+                            Group.CLUSTER,
+                            Target.ratio(CatchUp.TOOK, 1.5)),
+                    100_000),
             many(
                     Heading.of("TLS: put, 1000 clients", Group.TLS, TLS_TARGET),
                     Setting.TLS,
@@ -187,6 +217,49 @@ public final class Workloads {
                     GET,
                     4_000,
                     Requests.get(false)),
+            new BytesWritten(Heading.of("bytes written, 100,000 keys", Group.DISK, BytesWritten.targets(1.2)), 100_000),
+            new BytesWritten(
+                    Heading.of("bytes written, 1 million keys", Group.DISK, BytesWritten.targets(1.2)), 1_000_000),
+            many(
+                    Heading.of(
+                            "limited disk: put, 1000 clients",
+                            Group.DISK,
+                            Target.ratio(Figures.THROUGHPUT, 2),
+                            Target.ratio(Figures.P99, 0.5)),
+                    Setting.LIMITED_DISK,
+                    0,
+                    PUT,
+                    0,
+                    null),
+            getWhileWriting(
+                    Heading.of(
+                            "limited disk: get while 1000 clients write",
+                            Group.DISK,
+                            Target.ratio(Figures.THROUGHPUT, 2),
+                            Target.ratio(Figures.STEADY_P99, 0.5)),
+                    Setting.LIMITED_DISK),
+            new KubernetesStore(
+                    Heading.of(
+                            "store of 10,000 pods",
+                            Group.KUBERNETES,
+                            Target.ours(KubernetesStore.PODS, 0.3),
+                            Target.ratio(KubernetesStore.LIST_CPU, 0.5),
+                            Target.ratio(KubernetesStore.GET_CPU, 0.5)),
+                    10_000),
+            new PutsDuringCompaction(
+                    Heading.of(
+                            "puts of pods during a compaction",
+                            Group.KUBERNETES,
+                            Target.ours(PutsDuringCompaction.RATE, 0.9),
+                            Target.ours(PutsDuringCompaction.SLOW, 0)),
+                    5_000_000),
+            new LargeSnapshot(
+                    Heading.of(
+                            "snapshot of 5 GB",
+                            Group.KUBERNETES,
+                            Target.ratio(LargeSnapshot.TOOK, 1.2),
+                            Target.ours(LargeSnapshot.MOVED, 1.2)),
+                    5_000),
             new Housekeeping(
                     Heading.of(
                             "housekeeping of 5 million versions",
@@ -207,19 +280,29 @@ public final class Workloads {
                             "memory, empty and under load",
                             Group.MEMORY,
                             Target.ours(Figures.START, 500),
-                            Target.ours(Memory.IDLE, 90)),
+                            Target.ours(Memory.IDLE, 80)),
                     MANY,
                     MANY_CONNECTIONS,
                     List.of(PUT, GET)));
 
     /** Workloads that take so long that they run only when selected by name. */
-    private static final List<Workload> NAMED = List.of(new Restart(
-            Heading.of(
-                    "restart with 8 million keys",
-                    Group.RESTART,
-                    Target.ratio(Restart.READ, 0.3),
-                    Target.ours(Restart.READ, 2_000)),
-            8_000_000));
+    private static final List<Workload> NAMED = List.of(
+            new Restart(
+                    Heading.of(
+                            "restart with 8 million keys",
+                            Group.RESTART,
+                            Target.ratio(Restart.READ, 0.3),
+                            Target.ours(Restart.READ, 2_000)),
+                    8_000_000),
+            new LargeStore(
+                    Heading.of(
+                            "store of 30 GB",
+                            Group.KUBERNETES,
+                            Target.ours(Restart.READ, 3_000),
+                            Target.ours(Figures.OWN, 400),
+                            Target.ours(LargeStore.PUT_GROWTH, 1.2),
+                            Target.ours(LargeStore.GET_GROWTH, 1.2)),
+                    30_000));
 
     private Workloads() {}
 
@@ -262,8 +345,12 @@ public final class Workloads {
     }
 
     private static ClientWorkload getWhileWriting(String name, Setting setting) {
+        return getWhileWriting(Heading.of(name, Group.HOT, Target.ratio(Figures.STEADY_P99, 0.2)), setting);
+    }
+
+    private static ClientWorkload getWhileWriting(Heading heading, Setting setting) {
         return new ClientWorkload(
-                Heading.of(name, Group.HOT, Target.ratio(Figures.STEADY_P99, 0.2)),
+                heading,
                 setting,
                 Keys.SPACE,
                 MANY,
