@@ -53,6 +53,12 @@ final class BufferedIndex implements Backend {
     /** The share of the memory of {@code hist}, which has one entry for {@value Layout#STEPS} versions of a key. */
     private static final int HIST_SHARE = 8;
 
+    /**
+     * A generation is also closed when its revisions take this many times its memory, because a start after a crash
+     * reads them all.
+     */
+    private static final int REVISION_BYTES_FACTOR = 8;
+
     private final Backend backend;
     private final long generationBytes;
 
@@ -76,6 +82,9 @@ final class BufferedIndex implements Backend {
 
         /** The newest main revision that this generation contains, set when it is closed. */
         long lastMain;
+
+        /** The length of the records in {@code rev} that this generation indexes. */
+        long revisionBytes;
 
         /** The numbers of readers of all states that contain this generation. */
         private final List<AtomicInteger> readers = new ArrayList<>();
@@ -102,6 +111,7 @@ final class BufferedIndex implements Backend {
         }
 
         void clear() {
+            revisionBytes = 0;
             readers.clear();
             idx.clear();
             hist.clear();
@@ -192,6 +202,7 @@ final class BufferedIndex implements Backend {
     }
 
     private void add(ReadTxn txn, Generation to, Revision revision, ByteBuffer encoded) {
+        to.revisionBytes += encoded.remaining();
         RevisionRecord record = RevisionRecord.decode(revision, encoded);
         if (record.keyValueBytes() == 0) {
             // The mark of a revision that has no changes.
@@ -447,6 +458,7 @@ final class BufferedIndex implements Backend {
 
         @Override
         public ByteBuffer append(TableRef table, byte[] key, int valueBytes) {
+            state.current().revisionBytes += valueBytes;
             return txn.append(table, key, valueBytes);
         }
 
@@ -530,7 +542,9 @@ final class BufferedIndex implements Backend {
 
         @Override
         public void commit() {
-            if (state.current().bytes() >= generationBytes) {
+            Generation current = state.current();
+            if (current.bytes() >= generationBytes
+                    || current.revisionBytes / REVISION_BYTES_FACTOR >= generationBytes) {
                 closeGeneration();
             }
             writeClosed(WRITTEN_PER_ADDED * added);

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.time.Duration;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,8 @@ class StoreFlusherTest {
     private static final int OVERLAY_BYTES_MAX = 1 << 20;
 
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk())
-            .withFlush(Duration.ofHours(1).toNanos(), OPERATIONS_MAX, OVERLAY_BYTES_MAX));
+            .withFlush(Duration.ofHours(1).toNanos(), OPERATIONS_MAX, OVERLAY_BYTES_MAX)
+            .withIndexBytesMax(1 << 20));
     private long index;
 
     @BeforeEach
@@ -61,5 +63,22 @@ class StoreFlusherTest {
         store.flusher().doWork(1);
 
         assertThat(store.flusher().durableIndex()).isEqualTo(6);
+    }
+
+    @Test
+    void shouldLeaveFewLargeValuesToBeIndexedAfterACrash() throws KvException {
+        byte[] value = new byte[50_000];
+        new Random(1).nextBytes(value);
+        for (int i = 0; i < 400; i++) {
+            store.put(PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("key-" + i))
+                    .setValue(ByteString.copyFrom(value))
+                    .build());
+            store.applied(++index, 1);
+            store.flusher().flush();
+        }
+
+        assertThat(store.state.backend().isIndexed(store.currentRevision() - 150))
+                .isTrue();
     }
 }
