@@ -120,7 +120,8 @@ class EtcdutlCheckTest {
     void shouldNameTheDamagedRecordOfAStore() throws Exception {
         Path data = data(Programs.ours(), "ours", false);
         Path store = copy(data, "store");
-        flip(store.resolve("member/lmdb/data.mdb"), "value-29vvvv", 4);
+        // The value is compressed; only its beginning is in the file literally.
+        flip(store.resolve("member/lmdb/data.mdb"), "value-29v", 4);
         Command.Result result = ours("check", store.toString());
         assertThat(result.exit()).isEqualTo(1);
         assertThat(result.out())

@@ -15,11 +15,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -105,7 +107,10 @@ class FlagEffectsTest {
     void shouldDefragmentAtTheStartWhenEnoughWouldComeFree() {
         try (ServerProcess server = server().withFlags("--backend-batch-interval=1ms")) {
             server.start();
-            String value = "v".repeat(1_000_000);
+            // Random, so that compression leaves most of it.
+            byte[] bytes = new byte[750_000];
+            new Random(1).nextBytes(bytes);
+            String value = Base64.getEncoder().encodeToString(bytes);
             for (int i = 0; i < 8; i++) {
                 Command.start(List.of(
                                 Programs.real("etcdctl").toString(), "--endpoints=" + server.target(), "put", "k"))

@@ -49,6 +49,9 @@ final class SnapshotStream implements AutoCloseable {
     private boolean sent;
     private long remaining;
 
+    /** Bytes that are generated and not sent yet. Messages share the array, so it is not used again. */
+    private ByteBuffer chunks = ByteBuffer.allocate(0);
+
     /** Set once by any thread. */
     private volatile boolean closed;
 
@@ -122,19 +125,23 @@ final class SnapshotStream implements AutoCloseable {
                     .log();
             return;
         }
-        ByteBuffer chunks = ByteBuffer.allocate((int) Math.min(CHUNKS_AT_ONCE * CHUNK_BYTES, remaining));
+        if (!chunks.hasRemaining()) {
+            generate(from);
+        }
+        int length = Math.min(CHUNK_BYTES, chunks.remaining());
+        message.setBlob(UnsafeByteOperations.unsafeWrap(chunks.array(), chunks.position(), length));
+        chunks.position(chunks.position() + length);
+        remaining -= length;
+        call.onNext(message.setRemainingBytes(remaining).build());
+    }
+
+    private void generate(DatabaseSource from) {
+        chunks = ByteBuffer.allocate((int) Math.min(CHUNKS_AT_ONCE * CHUNK_BYTES, remaining));
         from.fill(chunks);
         if (chunks.hasRemaining()) {
             throw new IllegalStateException(remaining + " bytes of the snapshot are missing");
         }
-        digest.update(chunks.array());
-        for (int offset = 0; offset < chunks.capacity(); offset += CHUNK_BYTES) {
-            int length = Math.min(CHUNK_BYTES, chunks.capacity() - offset);
-            remaining -= length;
-            call.onNext(message.setRemainingBytes(remaining)
-                    .setBlob(UnsafeByteOperations.unsafeWrap(chunks.array(), offset, length))
-                    .build());
-        }
+        digest.update(chunks.flip().array());
     }
 
     private Progress fail(Status status, RuntimeException cause) {
