@@ -85,6 +85,9 @@ public final class Bench implements Callable<Integer> {
     @Option(names = "--cold", description = "Measures without warm-up, starting with the first request.")
     private boolean cold;
 
+    @Option(names = "--without-etcd", description = "Measures Cairn alone, for targets that are not ratios.")
+    private boolean withoutEtcd;
+
     @Option(names = "--work", description = "Runs only the workload with this name; may be repeated. See --list.")
     private List<String> names = List.of();
 
@@ -229,6 +232,9 @@ public final class Bench implements Callable<Integer> {
 
     /** Some workloads make etcd fail requests; it is then run again. A failure of our server ends the workload. */
     private Sample runEtcd(Workload workload, Run run) throws IOException {
+        if (withoutEtcd) {
+            return new Sample();
+        }
         for (int tries = 1; ; tries++) {
             try {
                 return workload.run(run);
@@ -260,10 +266,11 @@ public final class Bench implements Callable<Integer> {
     private String conditions(Plan plan) throws IOException {
         return String.format(
                 Locale.ROOT,
-                "%s, %s; medians of %d interleaved pairs, %s; %.3g s of clients, %.3g s at a steady rate%s.",
+                "%s, %s; medians of %d %s, %s; %.3g s of clients, %.3g s at a steady rate%s.",
                 LocalDate.now(ZoneOffset.UTC),
                 Machine.describe(ours, oracle.resolve("etcd")),
                 pairs,
+                withoutEtcd ? "runs without etcd" : "interleaved pairs",
                 plan.cold()
                         ? "from the first request on"
                         : String.format(Locale.ROOT, "after %.3g s of warm-up", plan.warmUpSeconds()),

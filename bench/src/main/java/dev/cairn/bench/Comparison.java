@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Compares one figure of one workload between the two servers. If etcd's value is zero there is no ratio, and it is
+ * Compares one figure of one workload between the two servers. If etcd's value is zero or missing, the ratio is
  * {@link Double#NaN}. Immutable.
  *
  * @param ours the median of our server's values
@@ -18,11 +18,12 @@ import java.util.Optional;
  * @param to the largest of these ratios
  */
 record Comparison(double ours, double etcd, double ratio, double from, double to) {
-    /** Returns empty if no pair has the figure for both servers. */
+    /** Returns empty if no run of our server has the figure. */
     static Optional<Comparison> of(Figure figure, Results.Measurement measurement) {
         String name = figure.name();
-        List<Results.Pair> pairs =
-                measurement.pairs().stream().filter(pair -> pair.both(name)).toList();
+        List<Results.Pair> pairs = measurement.pairs().stream()
+                .filter(pair -> pair.ours().containsKey(name))
+                .toList();
         if (pairs.isEmpty()) {
             return Optional.empty();
         }

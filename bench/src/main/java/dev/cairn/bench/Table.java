@@ -194,6 +194,10 @@ final class Table {
     }
 
     static String number(double value) {
+        if (Double.isNaN(value)) {
+            return "–";
+        }
+
         double size = Math.abs(value);
         return String.format(Locale.ROOT, size < 10 ? "%.2f" : size < 100 ? "%.1f" : "%,.0f", value);
     }

@@ -69,11 +69,19 @@ class ReportTest {
     }
 
     @Test
+    void shouldShowARunWithoutEtcd() {
+        Results results = new Results();
+        results.put(PUT.name(), Results.Measurement.under("alone").add(sample(200, 0.5), new Sample()));
+
+        assertThat(Table.of(Workloads.all(), results)).contains("| put, 1 client | throughput, 1/s | 200 | – | – |");
+    }
+
+    @Test
     void shouldSumUpAWorkInOneRow() {
         assertThat(Table.of(Workloads.all(), results()))
                 .contains("| work | throughput | CPU | p99 | steady p99 | targets | |\n")
                 .contains("| put, 1 client | 2.00 (1.50–2.20) | 1.00 (1.00–1.00) |  |  |"
-                        + " throughput ≥ 1.4, CPU for 100k ≤ 0.5, p50 ≤ 0.75, p99 ≤ 1 |"
+                        + " throughput ≥ 1.5, CPU for 100k ≤ 0.5, p50 ≤ 0.75, p99 ≤ 0.9 |"
                         // Targets whose figure was not measured count as missed.
                         + " **missed**: CPU for 100k, p99 |")
                 // This figure has no column in the summary.

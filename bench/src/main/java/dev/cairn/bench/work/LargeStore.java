@@ -27,8 +27,8 @@ record LargeStore(Heading heading, int megabytes) implements Scenario {
     private static final int SMALL_SHARE = 30;
     private static final int PER_SECOND = 500;
 
-    /** After filling, for the servers to complete their writes and return memory. */
-    private static final int SETTLE_SECONDS = 10;
+    /** After filling. Both servers delete the log of the load at their next purge, which runs every 30 s. */
+    private static final int SETTLE_SECONDS = 33;
 
     private long pods(Plan plan) {
         return Math.max(SMALL_SHARE * Pods.PER_TXN, plan.count(megabytes) * 1_000_000L / 2 / Pods.BYTES);
