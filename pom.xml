@@ -15,6 +15,11 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The Cairn authors</name>
+    </developer>
+  </developers>
 
   <modules>
     <module>proto</module>
@@ -64,6 +69,7 @@
     <logback.version>1.6.6</logback.version>
     <gson.version>2.14.0</gson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- The newest release whose sender over grpc-java is published. -->
@@ -255,6 +261,21 @@
         <version>${project.version}</version>
       </dependency>
       <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-virtual</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-embedded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.pcollections</groupId>
+        <artifactId>pcollections</artifactId>
+        <version>${pcollections.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.lmdbjava</groupId>
         <artifactId>lmdbjava</artifactId>
         <version>${lmdbjava.version}</version>
@@ -271,7 +292,7 @@
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
-        <artifactId>micrometer-registry-prometheus</artifactId>
+        <artifactId>micrometer-core</artifactId>
         <version>${micrometer.version}</version>
       </dependency>
       <dependency>
@@ -447,6 +468,9 @@
           <java>
             <includes>
               <include>src/*/java/**/*.java</include>
+              <!-- Projects that are not modules. -->
+              <include>examples/*/src/**/*.java</include>
+              <include>consumer/src/**/*.java</include>
             </includes>
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>

@@ -14,6 +14,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>org.pcollections</groupId>
+      <artifactId>pcollections</artifactId>
+    </dependency>
+    <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-failpoint</artifactId>
     </dependency>

@@ -330,6 +330,11 @@ final class BufferedIndex implements Backend {
     }
 
     @Override
+    public long freeDiskBytes() {
+        return backend.freeDiskBytes();
+    }
+
+    @Override
     public BackendFigures figures() {
         return backend.figures();
     }

@@ -109,6 +109,11 @@ final class ChecksummedBackend implements Backend {
     }
 
     @Override
+    public long freeDiskBytes() {
+        return backend.freeDiskBytes();
+    }
+
+    @Override
     public BackendFigures figures() {
         return backend.figures();
     }

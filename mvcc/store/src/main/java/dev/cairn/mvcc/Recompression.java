@@ -27,6 +27,7 @@ final class Recompression {
 
     private static final int STEP_RECORDS_MAX = 1000;
     private static final long STEP_BYTES_MAX = 4 << 20;
+    private static final long ROOM_BYTES = 8 * STEP_BYTES_MAX;
 
     private final StoreState state;
     private final RevisionWriter writer;
@@ -85,6 +86,12 @@ final class Recompression {
             }
         }
         return trainer.improve(Dictionary.NONE);
+    }
+
+    /** Whether the disk has room for a step and for the flushes beside it. A commit that fails ends the store. */
+    boolean hasRoom() {
+        return state.backend().freeDiskBytes()
+                >= Math.min(ROOM_BYTES, 4 * state.backend().sizeInUse());
     }
 
     /** Rewrites some records. Returns whether there are more. The caller holds the flusher's lock. */

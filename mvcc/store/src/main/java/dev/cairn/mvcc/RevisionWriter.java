@@ -23,6 +23,7 @@ final class RevisionWriter implements AutoCloseable {
     private static final int SAMPLING_INTERVAL_MAX = SAMPLING_GROWTH * SAMPLING_GROWTH * SAMPLING_GROWTH;
 
     private final StoreFailure failure;
+    private final boolean compresses;
     private Compressor compressor = new Compressor(Dictionary.NONE);
     private DictionaryTrainer trainer = new DictionaryTrainer();
     private int samplingInterval = 1;
@@ -31,7 +32,8 @@ final class RevisionWriter implements AutoCloseable {
     /** A dictionary that the next batch stores and uses. */
     private @Nullable Dictionary pending;
 
-    RevisionWriter(StoreFailure failure) {
+    RevisionWriter(StoreFailure failure, boolean compresses) {
+        this.compresses = compresses;
         this.failure = failure;
     }
 
@@ -84,7 +86,7 @@ final class RevisionWriter implements AutoCloseable {
         /** Writes a version that is newer than all stored ones. */
         void append(Version version) {
             byte[] key = Layout.revisionKey(version.revision());
-            ByteBuffer compressed = compressor.compress(version.keyValue());
+            ByteBuffer compressed = compresses ? compressor.compress(version.keyValue()) : null;
             if (compressed == null) {
                 RevisionRecord.encode(version, txn.append(Layout.REV, key, RevisionRecord.bytes(version)));
                 return;

@@ -10,6 +10,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The only writer of the backend.
@@ -31,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * room.
  */
 final class StoreFlusher implements Flusher {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreFlusher.class);
 
     /**
      * If keys and values take {@code 1 / FLUSH_SHARE} of the overlay's limit, a flush starts before the interval is
@@ -45,6 +48,9 @@ final class StoreFlusher implements Flusher {
     private final Compactor compactor;
     private final RevisionWriter revisions;
     private final ReentrantLock lock = new ReentrantLock(true);
+
+    /** Held throughout a defragmentation, and acquired before the lock. */
+    private final Object defragmenting = new Object();
 
     /** An entry whose changes take more than {@code 1 / PART_SHARE} of the overlay's limit is flushed in parts. */
     private static final int PART_SHARE = 8;
@@ -72,7 +78,7 @@ final class StoreFlusher implements Flusher {
         this.state = state;
         this.options = options;
         this.compactor = compactor;
-        this.revisions = new RevisionWriter(state.failure());
+        this.revisions = new RevisionWriter(state.failure(), options.compresses());
         this.durableIndex = durableIndex;
     }
 
@@ -288,12 +294,20 @@ final class StoreFlusher implements Flusher {
     }
 
     void defragment() {
+        synchronized (defragmenting) {
+            defragmentAlone();
+        }
+    }
+
+    private void defragmentAlone() {
         flush();
         long started = System.nanoTime();
         options.meter().onDefragmenting(true);
         try {
             DiskThrottle throttle = new DiskThrottle(state::current, this::overlayFills);
-            recompress(throttle);
+            if (options.compresses()) {
+                recompress(throttle);
+            }
             long paused = copyBackend(throttle);
             options.meter().onDefragment(System.nanoTime() - started, paused);
         } finally {
@@ -306,6 +320,11 @@ final class StoreFlusher implements Flusher {
         Recompression recompression = new Recompression(state, revisions);
         boolean more = true;
         while (more) {
+            if (!recompression.hasRoom()) {
+                // The copy may still fit, and it is what frees space.
+                LOG.warn("disk is nearly full; defragmenting without compressing values again");
+                return;
+            }
             long stepNanos;
             lock.lock();
             try {

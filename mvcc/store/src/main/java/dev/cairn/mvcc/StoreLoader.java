@@ -84,15 +84,15 @@ public final class StoreLoader implements AutoCloseable {
         }
     }
 
-    private StoreLoader(Backend backend, StoreFailure failure) {
+    private StoreLoader(Backend backend, RevisionWriter writer) {
         this.backend = backend;
-        this.writer = new RevisionWriter(failure);
+        this.writer = writer;
     }
 
     /**
      * Opens an empty store for loading.
      *
-     * @param options the location of the new store; all other options are ignored
+     * @param options the location of the new store, and whether it compresses; all other options are ignored
      * @throws IllegalStateException when the store is not empty
      * @throws BackendException when the storage cannot be opened
      */
@@ -102,7 +102,7 @@ public final class StoreLoader implements AutoCloseable {
                 ChecksummedBackend.forLoading(options.backend().openForLoading(Layout.TABLES), Layout.TABLES, failure);
         try {
             checkEmpty(backend);
-            return new StoreLoader(backend, failure);
+            return new StoreLoader(backend, new RevisionWriter(failure, options.compresses()));
         } catch (RuntimeException e) {
             backend.close();
             throw e;

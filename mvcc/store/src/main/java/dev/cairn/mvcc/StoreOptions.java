@@ -25,6 +25,7 @@ import java.util.function.Consumer;
  * @param onFailure called once when the backend fails (disk full, I/O error, damage), on the thread that detects it;
  *     the store accepts no writes from then on
  * @param meter receives measurements of the store
+ * @param compresses whether long values are compressed, which needs a native library
  */
 public record StoreOptions(
         Backend.Factory backend,
@@ -35,7 +36,8 @@ public record StoreOptions(
         long compactionPauseNanos,
         long indexBytesMax,
         Consumer<Throwable> onFailure,
-        StoreMeter meter) {
+        StoreMeter meter,
+        boolean compresses) {
     private static final long INDEX_BYTES_MAX = 64L << 20;
 
     /** The index takes at most {@code 1 / INDEX_HEAP_SHARE} of the heap. */
@@ -102,7 +104,8 @@ public record StoreOptions(
                 Duration.ofMillis(10).toNanos(),
                 Math.min(INDEX_BYTES_MAX, Runtime.getRuntime().maxMemory() / INDEX_HEAP_SHARE),
                 failure -> {},
-                StoreMeter.NONE);
+                StoreMeter.NONE,
+                true);
     }
 
     public StoreOptions withFlush(long intervalNanos, int operationsMax, long bytesMax) {
@@ -115,7 +118,8 @@ public record StoreOptions(
                 compactionPauseNanos,
                 indexBytesMax,
                 onFailure,
-                meter);
+                meter,
+                compresses);
     }
 
     public StoreOptions withCompaction(int batchMax, long pauseNanos) {
@@ -128,7 +132,8 @@ public record StoreOptions(
                 pauseNanos,
                 indexBytesMax,
                 onFailure,
-                meter);
+                meter,
+                compresses);
     }
 
     public StoreOptions withIndexBytesMax(long bytesMax) {
@@ -141,7 +146,8 @@ public record StoreOptions(
                 compactionPauseNanos,
                 bytesMax,
                 onFailure,
-                meter);
+                meter,
+                compresses);
     }
 
     public StoreOptions onFailure(Consumer<Throwable> handler) {
@@ -154,7 +160,8 @@ public record StoreOptions(
                 compactionPauseNanos,
                 indexBytesMax,
                 handler,
-                meter);
+                meter,
+                compresses);
     }
 
     public StoreOptions withMeter(StoreMeter newMeter) {
@@ -167,6 +174,21 @@ public record StoreOptions(
                 compactionPauseNanos,
                 indexBytesMax,
                 onFailure,
-                newMeter);
+                newMeter,
+                compresses);
+    }
+
+    public StoreOptions withoutCompression() {
+        return new StoreOptions(
+                backend,
+                flushIntervalNanos,
+                flushOperationsMax,
+                overlayBytesMax,
+                compactionBatchMax,
+                compactionPauseNanos,
+                indexBytesMax,
+                onFailure,
+                meter,
+                false);
     }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.backend.Backend;
+import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -11,6 +13,8 @@ import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +24,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
@@ -202,7 +207,7 @@ class CompressedStoreTest {
         putAll(2);
         boolean more = true;
         for (int steps = 1; more; steps++) {
-            try (RevisionWriter writer = new RevisionWriter(store.state.failure())) {
+            try (RevisionWriter writer = new RevisionWriter(store.state.failure(), true)) {
                 Recompression recompression = new Recompression(store.state, writer);
                 for (int i = 0; i < steps && more; i++) {
                     more = recompression.step();
@@ -244,5 +249,30 @@ class CompressedStoreTest {
         assertThatThrownBy(() -> value(ByteString.copyFromUtf8("key-999")))
                 .isInstanceOf(DamagedStoreException.class)
                 .hasMessageContaining("cannot decompress a value of key 'key-999'");
+    }
+
+    @Test
+    void shouldNotWriteToTheStoreWhenDefragmentingOnAFullDisk() throws KvException {
+        putAll(0);
+        store.close();
+        AtomicBoolean full = new AtomicBoolean();
+        store = MvccStore.open(
+                StoreOptions.of(tables -> onDisk(options().backend().open(tables), full)));
+
+        full.set(true);
+        store.defragment();
+        full.set(false);
+
+        putAll(1);
+        assertContent();
+    }
+
+    private static Backend onDisk(Backend backend, AtomicBoolean full) {
+        InvocationHandler disk = (proxy, method, arguments) -> switch (full.get() ? method.getName() : "") {
+            case "write" -> throw new BackendException("no space left on device", null);
+            case "freeDiskBytes" -> 0L;
+            default -> method.invoke(backend, arguments);
+        };
+        return (Backend) Proxy.newProxyInstance(Backend.class.getClassLoader(), new Class<?>[] {Backend.class}, disk);
     }
 }

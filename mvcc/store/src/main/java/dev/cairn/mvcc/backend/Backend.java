@@ -34,6 +34,11 @@ public interface Backend extends AutoCloseable {
     /** The size of the file in bytes, free pages included. */
     long sizeOnDisk();
 
+    /** The free space of the disk in bytes; {@link Long#MAX_VALUE} if there is no disk. */
+    default long freeDiskBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** Size figures as of the last commit. Thread-safe and cheap. */
     BackendFigures figures();
 

@@ -5,24 +5,24 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
 
 /**
- * An in-memory backend for simulation and tests. Committed data is stored in a {@link Disk}, which outlives the
+ * An in-memory backend for embedding and simulation. Committed data is stored in a {@link Disk}, which outlives the
  * backend. Dropping the backend without closing it simulates a crash, and opening another one on the same disk
  * simulates the restart.
  *
- * <p>Every committed table is an immutable sorted map, so a reader's snapshot is a list of references. A commit copies
- * the tables that it changes. This is suitable for thousands of pairs, not for millions.
+ * <p>Every table is a persistent sorted map, so a reader's snapshot is a list of references, and a write copies only
+ * the path to its key.
  */
 public final class MemoryBackend implements Backend {
     private static final int PAIR_OVERHEAD_BYTES = 16;
 
     private final List<TableRef> tables;
     private volatile Disk disk;
+    private volatile Committed committed;
     private volatile boolean closed;
     private int readers;
     private boolean writing;
@@ -30,7 +30,15 @@ public final class MemoryBackend implements Backend {
     private MemoryBackend(Disk disk, List<TableRef> tables) {
         this.disk = disk;
         this.tables = List.copyOf(tables);
-        disk.ensure(tables.size());
+        List<TreePMap<byte[], byte[]>> maps = new ArrayList<>(disk.committed.maps());
+        while (maps.size() < tables.size()) {
+            maps.add(TreePMap.empty(Arrays::compareUnsigned));
+        }
+        committed = new Committed(maps, disk.committed.bytes());
+    }
+
+    private record Committed(List<TreePMap<byte[], byte[]>> maps, long bytes) {
+        static final Committed EMPTY = new Committed(List.of(), 0);
     }
 
     /**
@@ -38,19 +46,11 @@ public final class MemoryBackend implements Backend {
      * backend.
      */
     public static final class Disk implements Factory {
-        private volatile List<NavigableMap<byte[], byte[]>> state = List.of();
+        private volatile Committed committed = Committed.EMPTY;
 
         @Override
         public MemoryBackend open(List<TableRef> tables) {
             return new MemoryBackend(this, tables);
-        }
-
-        private void ensure(int tables) {
-            List<NavigableMap<byte[], byte[]>> grown = new ArrayList<>(state);
-            while (grown.size() < tables) {
-                grown.add(new TreeMap<>(Arrays::compareUnsigned));
-            }
-            state = List.copyOf(grown);
         }
     }
 
@@ -58,7 +58,7 @@ public final class MemoryBackend implements Backend {
     public synchronized ReadTxn read() {
         checkOpen();
         readers++;
-        return new MemoryReadTxn(disk.state);
+        return new MemoryReadTxn(committed.maps());
     }
 
     @Override
@@ -68,18 +68,12 @@ public final class MemoryBackend implements Backend {
             throw new IllegalStateException("a write transaction is already open");
         }
         writing = true;
-        return new MemoryWriteTxn(disk.state);
+        return new MemoryWriteTxn(committed);
     }
 
     @Override
     public long sizeInUse() {
-        long bytes = 0;
-        for (NavigableMap<byte[], byte[]> table : disk.state) {
-            for (Map.Entry<byte[], byte[]> pair : table.entrySet()) {
-                bytes += pair.getKey().length + pair.getValue().length + PAIR_OVERHEAD_BYTES;
-            }
-        }
-        return bytes;
+        return committed.bytes();
     }
 
     @Override
@@ -101,7 +95,8 @@ public final class MemoryBackend implements Backend {
     @Override
     public void replaceStoreOf(Backend other) {
         Disk place = ((MemoryBackend) other).disk;
-        place.state = disk.state;
+        disk.committed = Committed.EMPTY;
+        place.committed = committed;
         disk = place;
     }
 
@@ -134,22 +129,23 @@ public final class MemoryBackend implements Backend {
         notifyAll();
     }
 
-    private synchronized void writerClosed(@Nullable List<NavigableMap<byte[], byte[]>> committed) {
+    private synchronized void writerClosed(@Nullable Committed next) {
         writing = false;
-        if (committed != null) {
-            disk.state = committed;
+        if (next != null) {
+            committed = next;
+            disk.committed = next;
         }
     }
 
     private class MemoryReadTxn implements ReadTxn {
-        final List<NavigableMap<byte[], byte[]>> state;
+        final List<TreePMap<byte[], byte[]>> state;
         boolean over;
 
-        MemoryReadTxn(List<NavigableMap<byte[], byte[]>> state) {
+        MemoryReadTxn(List<TreePMap<byte[], byte[]>> state) {
             this.state = state;
         }
 
-        NavigableMap<byte[], byte[]> map(TableRef table) {
+        TreePMap<byte[], byte[]> map(TableRef table) {
             if (over) {
                 throw new IllegalStateException("the transaction is closed");
             }
@@ -186,36 +182,39 @@ public final class MemoryBackend implements Backend {
     }
 
     private final class MemoryWriteTxn extends MemoryReadTxn implements WriteTxn {
-        private final boolean[] copied;
+        private long bytes;
 
-        MemoryWriteTxn(List<NavigableMap<byte[], byte[]>> state) {
-            super(new ArrayList<>(state));
-            copied = new boolean[state.size()];
+        MemoryWriteTxn(Committed before) {
+            super(new ArrayList<>(before.maps()));
+            bytes = before.bytes();
         }
 
-        private NavigableMap<byte[], byte[]> own(TableRef table, byte[] key) {
+        /** Sets the value of a key, or deletes the key for null. Returns whether it existed. */
+        private boolean set(TableRef table, byte[] key, byte @Nullable [] value) {
             if (key.length == 0 || key.length > KEY_BYTES_MAX) {
                 throw new IllegalArgumentException("invalid key length " + key.length);
             }
-            NavigableMap<byte[], byte[]> map = map(table);
-            if (!copied[table.ordinal()]) {
-                copied[table.ordinal()] = true;
-                map = new TreeMap<>(map);
-                state.set(table.ordinal(), map);
-            }
-            return map;
+            TreePMap<byte[], byte[]> map = map(table);
+            byte[] before = map.get(key);
+            state.set(table.ordinal(), value == null ? map.minus(key) : map.plus(key.clone(), value));
+            bytes += pairBytes(key, value) - pairBytes(key, before);
+            return before != null;
+        }
+
+        private static long pairBytes(byte[] key, byte @Nullable [] value) {
+            return value == null ? 0 : key.length + value.length + PAIR_OVERHEAD_BYTES;
         }
 
         @Override
         public ByteBuffer reserve(TableRef table, byte[] key, int valueBytes) {
             byte[] value = new byte[valueBytes];
-            own(table, key).put(key.clone(), value);
+            set(table, key, value);
             return ByteBuffer.wrap(value);
         }
 
         @Override
         public ByteBuffer append(TableRef table, byte[] key, int valueBytes) {
-            NavigableMap<byte[], byte[]> map = own(table, key);
+            TreePMap<byte[], byte[]> map = map(table);
             if (!map.isEmpty() && Arrays.compareUnsigned(map.lastKey(), key) >= 0) {
                 throw new BackendException(
                         "appended key is not greater than the last key of table " + table.name(), null);
@@ -225,7 +224,7 @@ public final class MemoryBackend implements Backend {
 
         @Override
         public boolean delete(TableRef table, byte[] key) {
-            return own(table, key).remove(key) != null;
+            return set(table, key, null);
         }
 
         @Override
@@ -234,7 +233,7 @@ public final class MemoryBackend implements Backend {
                 throw new IllegalStateException("the transaction is closed");
             }
             over = true;
-            writerClosed(List.copyOf(state));
+            writerClosed(new Committed(List.copyOf(state), bytes));
         }
 
         @Override
@@ -264,7 +263,7 @@ public final class MemoryBackend implements Backend {
             this.table = table;
         }
 
-        private NavigableMap<byte[], byte[]> map() {
+        private TreePMap<byte[], byte[]> map() {
             if (closed) {
                 throw new IllegalStateException("the cursor is closed");
             }
@@ -288,12 +287,12 @@ public final class MemoryBackend implements Backend {
 
         @Override
         public boolean first() {
-            return move(map().firstEntry());
+            return move(map().isEmpty() ? null : map().firstEntry());
         }
 
         @Override
         public boolean last() {
-            return move(map().lastEntry());
+            return move(map().isEmpty() ? null : map().lastEntry());
         }
 
         @Override

@@ -2,7 +2,6 @@ package dev.cairn.mvcc.compression;
 
 import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdDictDecompress;
-import com.github.luben.zstd.ZstdException;
 import java.nio.ByteBuffer;
 import java.util.Deque;
 import java.util.Map;
@@ -48,7 +47,8 @@ public final class Decompressor implements AutoCloseable {
         original.put(0, fields, 0, offset).put(offset + valueBytes, fields, offset, fields.remaining() - offset);
         try {
             decompressValue(compressed, source, original.slice(offset, valueBytes));
-        } catch (ZstdException e) {
+        } catch (RuntimeException e) {
+            ZstdLibrary.rethrowUnlessRefusal(e);
             throw new DataFormatException(e.getMessage());
         }
         if (CompressedKeyValue.crc(original) != CompressedKeyValue.checksum(compressed)) {
@@ -111,7 +111,9 @@ public final class Decompressor implements AutoCloseable {
         try {
             idle.forEach(context -> context.zstd.close());
             idle.clear();
-            dictionaries.values().forEach(ZstdDictDecompress::close);
+            for (ZstdDictDecompress each : dictionaries.values()) {
+                each.close();
+            }
             dictionaries.clear();
         } finally {
             lock.writeLock().unlock();

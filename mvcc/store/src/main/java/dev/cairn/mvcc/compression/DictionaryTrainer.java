@@ -1,7 +1,6 @@
 package dev.cairn.mvcc.compression;
 
 import com.github.luben.zstd.ZstdDictTrainer;
-import com.github.luben.zstd.ZstdException;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +54,8 @@ public final class DictionaryTrainer {
         Dictionary trained;
         try {
             trained = Dictionary.of(trainer.trainSamples());
-        } catch (ZstdException e) {
+        } catch (RuntimeException e) {
+            ZstdLibrary.rethrowUnlessRefusal(e);
             // The library refuses samples in which it finds nothing to learn.
             return current;
         }

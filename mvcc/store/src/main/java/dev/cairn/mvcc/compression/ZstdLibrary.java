@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.compression;
 
+import com.github.luben.zstd.ZstdException;
 import com.github.luben.zstd.util.Native;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,6 +15,13 @@ public final class ZstdLibrary {
     /** If the library cannot be loaded, the first call logs the reason. */
     public static boolean isAvailable() {
         return LOADED;
+    }
+
+    /** In place of a catch clause, for which the JVM needs the library's jar even if nothing is ever compressed. */
+    static void rethrowUnlessRefusal(RuntimeException failure) {
+        if (!(failure instanceof ZstdException)) {
+            throw failure;
+        }
     }
 
     private static boolean load() {

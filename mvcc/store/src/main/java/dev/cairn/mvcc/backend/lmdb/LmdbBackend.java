@@ -239,6 +239,11 @@ public final class LmdbBackend implements Backend {
     }
 
     @Override
+    public long freeDiskBytes() {
+        return directory.toFile().getUsableSpace();
+    }
+
+    @Override
     public long defragment(LongConsumer pace) {
         Path copy = directory.resolve(COPY_DIRECTORY);
         LmdbEnvironment fresh = openCopy(copy, pace);
