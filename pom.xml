@@ -27,6 +27,7 @@
     <module>support/threads</module>
     <module>support/failpoint</module>
     <module>support/files</module>
+    <module>support/virtual</module>
     <module>raft/core</module>
     <module>raft/log</module>
     <module>raft/transport</module>

@@ -15,6 +15,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
+      <artifactId>cairn-virtual</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
       <artifactId>cairn-server</artifactId>
       <scope>test</scope>
     </dependency>

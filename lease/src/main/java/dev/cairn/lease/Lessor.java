@@ -126,6 +126,7 @@ public final class Lessor implements LeaseAttachments {
     private volatile @Nullable ExpiryWheel wheel;
 
     private Leadership leadership;
+    private LongSupplier skippedNanos = () -> 0;
 
     /** Confined to the expiry duty. */
     private long nextScanNanos;
@@ -157,6 +158,15 @@ public final class Lessor implements LeaseAttachments {
      */
     public void setRoleSource(BooleanSupplier leads, long pauseNanosMax) {
         leadership = new Leadership(leads, pauseNanosMax, sink);
+    }
+
+    /**
+     * Lets leases age by more than the clock shows. Call before any other method.
+     *
+     * @param skipped the sum of all jumps of a virtual clock, in nanoseconds
+     */
+    public void useSkippedTime(LongSupplier skipped) {
+        skippedNanos = skipped;
     }
 
     // Called by the apply loop.
@@ -477,6 +487,24 @@ public final class Lessor implements LeaseAttachments {
         return leases.keySet().stream().mapToLong(Long::longValue).toArray();
     }
 
+    /**
+     * Returns the ids of all expired leases without waiting for a scan. They can no longer be renewed.
+     *
+     * @throws LeaseException NOT_PRIMARY
+     */
+    public long[] expired(long nowNanos) throws LeaseException {
+        long now = elapsed(nowNanos);
+        synchronized (lock) {
+            if (!isPrimary()) {
+                throw new LeaseException(LeaseException.Reason.NOT_PRIMARY);
+            }
+            return leases.values().stream()
+                    .filter(lease -> lease.expire(now))
+                    .mapToLong(lease -> lease.id)
+                    .toArray();
+        }
+    }
+
     /** The number of leases. */
     public int size() {
         return leases.size();
@@ -537,7 +565,7 @@ public final class Lessor implements LeaseAttachments {
         if (wheel == null) {
             return Long.MAX_VALUE;
         }
-        long scan = originNanos + nextScanNanos;
+        long scan = originNanos + nextScanNanos - skippedNanos.getAsLong();
         long room = backlog ? sink.roomAtNanos() : Long.MAX_VALUE;
         return room == Long.MAX_VALUE || room - scan > 0 ? scan : room;
     }
@@ -631,7 +659,7 @@ public final class Lessor implements LeaseAttachments {
     }
 
     private long elapsed(long nowNanos) {
-        return Math.max(0, nowNanos - originNanos);
+        return Math.max(0, nowNanos - originNanos) + skippedNanos.getAsLong();
     }
 
     /** Adds seconds to a time; saturates at {@link Long#MAX_VALUE}. */

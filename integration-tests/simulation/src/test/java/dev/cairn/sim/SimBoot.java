@@ -20,8 +20,7 @@ import dev.cairn.server.membership.ConfStateFormat;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberFormat;
 import dev.cairn.server.membership.MemberIdentity;
-import dev.cairn.sim.disk.SimBackend;
-import dev.cairn.sim.disk.SimDisk;
+import dev.cairn.virtual.PowerCutDisk;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalContents;
@@ -43,7 +42,7 @@ import java.util.List;
 
 /**
  * Opens the log and the store of a simulated member like {@code server.bootstrap} does, but in a directory on a
- * {@link SimDisk} and with a store in memory.
+ * {@link PowerCutDisk} and with a store in memory.
  */
 final class SimBoot {
     /** Small, so that new segments are started often. */
@@ -58,15 +57,15 @@ final class SimBoot {
         private MemoryBackend.Disk disk = new MemoryBackend.Disk();
     }
 
-    static Path walDirectory(SimDisk disk) {
+    static Path walDirectory(PowerCutDisk disk) {
         return disk.fileSystem().getPath("/wal");
     }
 
-    static Path snapDirectory(SimDisk disk) {
+    static Path snapDirectory(PowerCutDisk disk) {
         return disk.fileSystem().getPath("/snap");
     }
 
-    static StoreOptions storeOptions(MemoryBackend.Disk memory, SimDisk disk) {
+    static StoreOptions storeOptions(MemoryBackend.Disk memory, PowerCutDisk disk) {
         return StoreOptions.of(SimBackend.on(memory, disk))
                 .withCompaction(100, 1_000_000)
                 .withIndexBytesMax(20_000);
@@ -83,7 +82,12 @@ final class SimBoot {
      * @param retained the number of applied log entries to keep in memory
      */
     static Bootstrap.Result run(
-            MemberIdentity identity, List<Member> founders, Memory memory, SimDisk disk, long retained, PlantedBug bug)
+            MemberIdentity identity,
+            List<Member> founders,
+            Memory memory,
+            PowerCutDisk disk,
+            long retained,
+            PlantedBug bug)
             throws IOException {
         Path directory = walDirectory(disk);
         if (!Files.exists(snapDirectory(disk))) {
@@ -117,7 +121,7 @@ final class SimBoot {
             MemberIdentity identity,
             SnapStore snapshots,
             Memory memory,
-            SimDisk disk,
+            PowerCutDisk disk,
             long retained,
             PlantedBug bug)
             throws IOException {
@@ -180,7 +184,7 @@ final class SimBoot {
      * Opens the store. If the member crashed before it had installed the last snapshot in the log, the store is built
      * from that snapshot.
      */
-    private static MvccStore open(SnapStore snapshots, SnapshotMetadata start, Memory memory, SimDisk disk)
+    private static MvccStore open(SnapStore snapshots, SnapshotMetadata start, Memory memory, PowerCutDisk disk)
             throws IOException {
         MvccStore store = MvccStore.open(storeOptions(memory.disk, disk));
         if (store.appliedState().index() >= start.index()) {

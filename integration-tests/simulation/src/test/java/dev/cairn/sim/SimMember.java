@@ -29,7 +29,6 @@ import dev.cairn.server.apply.ApplyLoop;
 import dev.cairn.server.bootstrap.Bootstrap;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.install.IncomingSnapshots;
-import dev.cairn.server.install.SimulatedStores;
 import dev.cairn.server.loop.Proposals;
 import dev.cairn.server.loop.RaftControl;
 import dev.cairn.server.loop.RaftInbox;
@@ -41,11 +40,14 @@ import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.peer.SnapshotExchange;
 import dev.cairn.server.thread.Duty;
+import dev.cairn.server.thread.NanoClock;
 import dev.cairn.server.version.ServerVersion;
 import dev.cairn.server.version.VersionMonitor;
-import dev.cairn.sim.disk.PowerCut;
-import dev.cairn.sim.disk.SimDisk;
 import dev.cairn.testing.history.Request;
+import dev.cairn.threads.ThreadOwner;
+import dev.cairn.virtual.PowerCut;
+import dev.cairn.virtual.PowerCutDisk;
+import dev.cairn.virtual.VirtualClock;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
@@ -78,9 +80,9 @@ final class SimMember implements SimNetwork.Host {
     private final PlantedBug bug;
     private final MemberIdentity identity;
     private final List<Member> founders;
-    private final SimDisk disk;
+    private final PowerCutDisk disk;
     private final SimBoot.Memory memory = new SimBoot.Memory();
-    private final SimClock clock;
+    private final VirtualClock clock;
     private final ServerConfig config;
     private final Metrics metrics;
     private @Nullable Process process;
@@ -95,8 +97,8 @@ final class SimMember implements SimNetwork.Host {
             PlantedBug bug,
             MemberIdentity identity,
             List<Member> founders,
-            SimDisk disk,
-            SimClock clock,
+            PowerCutDisk disk,
+            VirtualClock clock,
             ServerConfig config,
             Metrics metrics) {
         this.scheduler = scheduler;
@@ -116,11 +118,11 @@ final class SimMember implements SimNetwork.Host {
         return identity.memberId();
     }
 
-    SimClock clock() {
+    VirtualClock clock() {
         return clock;
     }
 
-    SimDisk disk() {
+    PowerCutDisk disk() {
         return disk;
     }
 
@@ -332,8 +334,13 @@ final class SimMember implements SimNetwork.Host {
         }
 
         @Override
-        public SimClock clock() {
-            return clock;
+        public NanoClock clock() {
+            return clock::nanos;
+        }
+
+        @Override
+        public ThreadOwner threads() {
+            return new ThreadOwner();
         }
 
         @Override
@@ -348,7 +355,7 @@ final class SimMember implements SimNetwork.Host {
 
         @Override
         public IncomingSnapshots incoming(IncomingSnapshots.Listener listener) {
-            return SimulatedStores.incoming(
+            return new IncomingSnapshots(
                     identity,
                     snapshotFiles,
                     SimBoot.snapDirectory(disk),

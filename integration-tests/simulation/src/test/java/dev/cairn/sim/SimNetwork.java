@@ -5,13 +5,12 @@ import dev.cairn.peers.MessageFormat;
 import dev.cairn.peers.SnapshotSource;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import dev.cairn.virtual.Partitions;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -24,8 +23,6 @@ final class SimNetwork {
     record Faults(int lossPerMille, int repeatPerMille, int slowPerMille, long slowNanosMax) {
         static final Faults NONE = new Faults(0, 0, 0, 1);
     }
-
-    private record Link(long from, long to) {}
 
     /** The machine that receives a member's messages. */
     interface Host {
@@ -57,7 +54,7 @@ final class SimNetwork {
 
     private final SimScheduler scheduler;
     private final TreeMap<Long, Host> hosts = new TreeMap<>();
-    private final Set<Link> cut = new HashSet<>();
+    private final Partitions partitions = new Partitions();
     private final PlantedBug bug;
     private Faults faults = Faults.NONE;
     private Consumer<Message> listener = message -> {};
@@ -79,11 +76,11 @@ final class SimNetwork {
 
     /** Cuts the link in this direction. */
     void cut(long from, long to) {
-        cut.add(new Link(from, to));
+        partitions.cut(from, to);
     }
 
     void healAll() {
-        cut.clear();
+        partitions.healAll();
     }
 
     /**
@@ -92,7 +89,7 @@ final class SimNetwork {
      */
     void refuse(long member) {
         hosts.forEach((other, host) -> later(() -> {
-            if (other != member && !isCut(other, member) && !isCut(member, other)) {
+            if (other != member && partitions.connects(other, member)) {
                 host.gone(member);
             }
         }));
@@ -103,13 +100,13 @@ final class SimNetwork {
     }
 
     boolean isCut(long from, long to) {
-        return cut.contains(new Link(from, to));
+        return partitions.isCut(from, to);
     }
 
     /** Whether the link works in both directions. */
     boolean isConnected(long from, long to) {
         Host host = hosts.get(to);
-        return host != null && host.isRunning() && !isCut(from, to) && !isCut(to, from);
+        return host != null && host.isRunning() && partitions.connects(from, to);
     }
 
     /** Transmits the messages of a member. */

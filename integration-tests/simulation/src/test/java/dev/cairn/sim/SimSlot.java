@@ -1,6 +1,7 @@
 package dev.cairn.sim;
 
 import dev.cairn.server.thread.Duty;
+import dev.cairn.virtual.VirtualClock;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -14,7 +15,7 @@ final class SimSlot {
     private static final long SLEEPY_MAX = 3_000_000;
 
     private final SimScheduler scheduler;
-    private final SimClock clock;
+    private final VirtualClock clock;
     private final String name;
     private final BooleanSupplier alive;
     private final Consumer<Throwable> onFailure;
@@ -28,7 +29,12 @@ final class SimSlot {
      * @param name of the member and its loop
      * @param alive whether the process is still running
      */
-    SimSlot(SimScheduler scheduler, SimClock clock, String name, BooleanSupplier alive, Consumer<Throwable> onFailure) {
+    SimSlot(
+            SimScheduler scheduler,
+            VirtualClock clock,
+            String name,
+            BooleanSupplier alive,
+            Consumer<Throwable> onFailure) {
         this.scheduler = scheduler;
         this.clock = clock;
         this.name = name;

@@ -8,9 +8,10 @@ import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.metrics.Metrics;
-import dev.cairn.sim.disk.SimDisk;
 import dev.cairn.testing.history.HistoryCheck;
 import dev.cairn.testing.history.Operation;
+import dev.cairn.virtual.PowerCutDisk;
+import dev.cairn.virtual.VirtualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -100,8 +101,8 @@ final class Simulation {
     private SimMember machine(Member member, List<Member> founders) {
         SplittableRandom own = random.split();
         double rate = 1 + (options.drift() == 0 ? 0 : (random.nextDouble() * 2 - 1) * options.drift());
-        SimDisk disk = new SimDisk(scheduler::now, own, () -> syncNanos(member.id()));
-        SimClock clock = new SimClock(scheduler, rate, random.nextLong(1000 * SECOND));
+        PowerCutDisk disk = new PowerCutDisk(scheduler::now, own, () -> syncNanos(member.id()));
+        VirtualClock clock = new VirtualClock(scheduler::now, rate, random.nextLong(1000 * SECOND));
         SimMember machine = new SimMember(
                 scheduler,
                 network,
@@ -119,7 +120,9 @@ final class Simulation {
 
     private long syncNanos(long member) {
         long usual = 50_000 + random.nextLong(options.syncNanosMax());
-        long standsStill = Math.max(0, stoppedDisks.getOrDefault(member, 0L) - scheduler.now());
+        // A sync begins after those before it, so only the first one waits for a stopped disk.
+        long begins = Objects.requireNonNull(members.get(member)).disk().freeAt();
+        long standsStill = Math.max(0, stoppedDisks.getOrDefault(member, 0L) - begins);
         return standsStill + (slowDisks.getOrDefault(member, false) ? usual + random.nextLong(2 * SECOND) : usual);
     }
 

@@ -59,8 +59,24 @@ final class PeerConnector {
      * @param handlers adds the handlers after the codec
      * @return the connection, whose TLS handshake may not be complete yet, or the reason for the failure
      */
-    Promise<Channel> connect(EventLoop loop, PeerUrl url, Consumer<ChannelPipeline> handlers) {
+    Promise<Channel> connect(EventLoop loop, PeerUrl advertised, Consumer<ChannelPipeline> handlers) {
         Promise<Channel> connected = loop.newPromise();
+        if (loop.isShuttingDown()) {
+            // The loop may have closed its channels already, and would leave this one open.
+            return connected.setFailure(new IOException("stopped"));
+        }
+        PeerUrl url;
+        try {
+            url = network.routes().resolve(advertised);
+        } catch (IOException e) {
+            return connected.setFailure(e);
+        }
+        connected.addListener(done -> {
+            if (done.isSuccess()) {
+                network.routes().connected(advertised, connected.getNow());
+            }
+        });
+
         if (url.unixSocket()) {
             Class<? extends Channel> unix = network.unix();
             if (unix == null) {
@@ -125,7 +141,9 @@ final class PeerConnector {
             }
         }
         SslContext context = tls;
+        // The addresses are resolved. A resolver would start a thread of Netty when the loop ends.
         Bootstrap bootstrap = new Bootstrap()
+                .disableResolver()
                 .group(loop)
                 .channel(type)
                 .option(

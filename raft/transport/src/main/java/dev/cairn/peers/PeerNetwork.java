@@ -24,9 +24,20 @@ public record PeerNetwork(
         Class<? extends Channel> tcp,
         @Nullable Class<? extends Channel> unix,
         Executor blocking,
-        @Nullable Supplier<SslContext> tls) {
+        @Nullable Supplier<SslContext> tls,
+        PeerRoutes routes) {
+    /** With direct routes. */
+    public PeerNetwork(
+            EventLoopGroup loops,
+            Class<? extends Channel> tcp,
+            @Nullable Class<? extends Channel> unix,
+            Executor blocking,
+            @Nullable Supplier<SslContext> tls) {
+        this(loops, tcp, unix, blocking, tls, PeerRoutes.DIRECT);
+    }
+
     /** Returns a copy with another executor for blocking work. */
     public PeerNetwork withBlocking(Executor other) {
-        return new PeerNetwork(loops, tcp, unix, other, tls);
+        return new PeerNetwork(loops, tcp, unix, other, tls, routes);
     }
 }

@@ -25,7 +25,7 @@ import dev.cairn.server.rpc.ResponseHeaders;
 import dev.cairn.server.v2.KeyAccess;
 import dev.cairn.server.v2.admin.AdminPages;
 import dev.cairn.server.v2.admin.Requesters;
-import dev.cairn.threads.ThreadPools;
+import dev.cairn.threads.ThreadOwner;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -56,8 +56,7 @@ final class Authentication {
     private final Proposer proposer;
 
     /** Hashing takes tens of milliseconds by design. Half of the cores stay free for all other work. */
-    private final ExecutorService passwords =
-            ThreadPools.create("etcd-password", Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+    private final ExecutorService passwords;
 
     /** Adds the queue of password hashing to the metrics. */
     void show(QueueMetrics queueMetrics) {
@@ -78,7 +77,10 @@ final class Authentication {
             Lessor lessor,
             MemberStatus status,
             Proposer proposer,
-            long timeoutMillis) {
+            long timeoutMillis,
+            ThreadOwner threads) {
+        passwords = threads.newPool(
+                "etcd-password", Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
         this.users = users;
         this.tokens = tokens;
         this.random = random;

@@ -103,7 +103,7 @@ final class ClientPortHandlers {
 
     /** The pages that the metrics URLs serve too. */
     private Router pages(Router router) {
-        Pages.addMetrics(router, metrics::render);
+        Pages.addMetrics(router, () -> metrics.scrape(server.profiler()));
         new HealthPages(new Health(), server.instruments()).addTo(router);
         return router;
     }

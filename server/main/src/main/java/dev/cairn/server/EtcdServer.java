@@ -1,10 +1,13 @@
 package dev.cairn.server;
 
+import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.MvccStore;
+import dev.cairn.server.access.RootProposer;
 import dev.cairn.server.access.TokenProvider;
 import dev.cairn.server.access.TokenProviders;
 import dev.cairn.server.api.Completion;
+import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.StartException;
 import dev.cairn.server.apply.Alarms;
 import dev.cairn.server.backup.schedule.ScheduledBackups;
@@ -31,10 +34,11 @@ import dev.cairn.server.thread.DutyThread;
 import dev.cairn.server.thread.NanoClock;
 import dev.cairn.server.tls.PeerTls;
 import dev.cairn.server.tracing.Tracing;
+import dev.cairn.server.v2.SystemClocks;
 import dev.cairn.server.v2.admin.AdminPages;
 import dev.cairn.server.v2.admin.StoreCounters;
 import dev.cairn.server.version.VersionMonitor;
-import dev.cairn.threads.ThreadPools;
+import dev.cairn.threads.ThreadOwner;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import java.nio.file.Path;
@@ -46,7 +50,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +75,7 @@ public final class EtcdServer implements AutoCloseable {
     private static final long SWEEPING_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final ServerConfig config;
+    private final MemberHost host;
     private final Bootstrap.Result boot;
     private final MemberCore core;
     private final ClientServices services;
@@ -83,14 +87,14 @@ public final class EtcdServer implements AutoCloseable {
     private final LoopThreads loops;
     private final DutyThread flushThread;
     private final DutyThread houseThread;
-    private final ExecutorService segments = ThreadPools.create("etcd-segment", 1);
-    private final ExecutorService readers = ThreadPools.create("etcd-read", READER_THREADS);
-    private final ExecutorService slow = ThreadPools.create("etcd-slow", 1);
-    private final ExecutorService backups = ThreadPools.create("etcd-backup", 1);
+    private final ExecutorService segments;
+    private final ExecutorService readers;
+    private final ExecutorService slow;
+    private final ExecutorService backups;
     private final @Nullable ScheduledBackups scheduledBackups;
     private final MemberPublisher publication;
-    private final ExecutorService profiler = ThreadPools.create("etcd-profile", 1);
-    private final ExecutorService storeWork = ThreadPools.create("etcd-store", STORE_THREADS);
+    private final ExecutorService profiler;
+    private final ExecutorService storeWork;
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final CompletableFuture<Void> published = new CompletableFuture<>();
 
@@ -99,37 +103,43 @@ public final class EtcdServer implements AutoCloseable {
      * see {@link #services} and {@link #published}.
      *
      * @param metrics the metrics of this member
-     * @param network the event loops; the caller closes them
      * @param peerTls TLS for connections to other members
-     * @param onFailure called once if the member cannot continue; it must end the process or close the server
      * @throws StartException when the configuration and the data directory do not allow a start
      */
-    public EtcdServer(
-            ServerConfig config,
-            Metrics metrics,
-            EventLoops network,
-            PeerTls peerTls,
-            BiConsumer<String, Throwable> onFailure)
+    public EtcdServer(ServerConfig config, Metrics metrics, PeerTls peerTls, MemberHost host)
             throws StartException, InterruptedException {
         this.config = config;
+        this.host = host;
+        EventLoops network = host.loops();
+        ThreadOwner threads = network.threads();
+        BiConsumer<String, Throwable> onFailure = host.onFailure();
+        segments = threads.newPool("etcd-segment", 1);
+        readers = threads.newPool("etcd-read", READER_THREADS);
+        slow = threads.newPool("etcd-slow", 1);
+        backups = threads.newPool("etcd-backup", 1);
+        profiler = threads.newPool("etcd-profile", 1);
+        storeWork = threads.newPool("etcd-store", STORE_THREADS);
         SecureRandom random = new SecureRandom();
         instruments = new MetricsBinder(metrics);
-        tracing = Tracing.of(config);
-        flushThread = new DutyThread("etcd-flush", onFailure);
-        houseThread = new DutyThread("etcd-house", onFailure);
-        loops = new LoopThreads(this::isAlone, onFailure);
+
+        flushThread = new DutyThread(threads, "etcd-flush", onFailure);
+        houseThread = new DutyThread(threads, "etcd-house", onFailure);
+        loops = new LoopThreads(threads, this::isAlone, onFailure);
 
         // Open the data directory and the stores, and find out the member's identity. A joining member asks the others.
-        TokenProvider tokens = TokenProviders.open(config, random);
-        peers = new PeerLinks(config, network, peerTls, metrics, () -> removed.complete(null));
+        TokenProvider tokens = TokenProviders.open(config, random, host.skippedNanos());
+        peers = new PeerLinks(config, network, peerTls, host.routes(), metrics, () -> removed.complete(null));
         boot = Bootstrap.run(
                 config,
+                host.storage(),
                 failure -> onFailure.accept("etcd-flush", failure),
                 instruments,
                 instruments,
                 instruments,
                 segments,
                 new BootstrapServices(peers.queries(), new SystemNames(), network, peerTls::expectName));
+
+        tracing = Tracing.of(config);
 
         // Connect the parts with each other.
         core = new MemberCore(
@@ -154,6 +164,7 @@ public final class EtcdServer implements AutoCloseable {
                 core.quota,
                 peers.client(),
                 requestLimit(),
+                threads,
                 System.nanoTime());
         scheduledBackups = scheduledBackups(metrics, random);
         // A new cluster has no version until its first leader has decided one.
@@ -162,7 +173,7 @@ public final class EtcdServer implements AutoCloseable {
                 MemberPublisher.request(boot.identity().memberId(), config),
                 core.own,
                 () -> core.versionDecided.thenRun(() -> published.complete(null)));
-        metrics.loadBy(profiler);
+
         show(new QueueMetrics(metrics.own), network);
 
         try {
@@ -224,8 +235,8 @@ public final class EtcdServer implements AutoCloseable {
                         boot.identity(),
                         () -> core.status.leader() == self,
                         random::nextLong,
-                        ThreadPools.create("etcd-fullbackup", 1),
-                        ThreadPools.create("etcd-archive", 1),
+                        host.loops().threads().newPool("etcd-fullbackup", 1),
+                        host.loops().threads().newPool("etcd-archive", 1),
                         Clock.systemUTC(),
                         NanoClock.SYSTEM,
                         metrics.backups()))
@@ -244,7 +255,16 @@ public final class EtcdServer implements AutoCloseable {
                 core.reads,
                 core.own,
                 Clock.systemDefaultZone());
-        return new V2Api(config, core, peers, metrics, tracing, readers, services.renewals(), admin);
+        return new V2Api(
+                config,
+                core,
+                peers,
+                metrics,
+                tracing,
+                readers,
+                services.renewals(),
+                admin,
+                new SystemClocks(host.skippedNanos()));
     }
 
     private boolean isAlone() {
@@ -281,7 +301,7 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     /** Gives access to the Raft core. */
-    RaftGroup raft() {
+    public RaftGroup raft() {
         return core.control;
     }
 
@@ -295,6 +315,21 @@ public final class EtcdServer implements AutoCloseable {
         return core.authentication.access().isOn();
     }
 
+    /** The current users and roles. */
+    public AuthSnapshot users() {
+        return core.users.snapshot();
+    }
+
+    /** Proposes requests with the permissions of root. */
+    public Proposer rootProposer() {
+        return new RootProposer(core.own, core.users);
+    }
+
+    /** Lets the election timeout pass at once, unless this member knows a leader. */
+    public void campaign() {
+        core.inbox.skipTicks(2 * config.electionTicks() - 1);
+    }
+
     public Alarms alarms() {
         return core.alarms;
     }
@@ -303,7 +338,7 @@ public final class EtcdServer implements AutoCloseable {
         return core.store;
     }
 
-    Lessor lessor() {
+    public Lessor lessor() {
         return core.lessor;
     }
 
@@ -443,7 +478,7 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
-    /** The environment of a core that runs in its own process. */
+    /** The environment of a core that runs on real threads. */
     private final class InProcess implements MemberEnvironment {
         private final EventLoops network;
         private final Runnable wakeRaft;
@@ -480,7 +515,17 @@ public final class EtcdServer implements AutoCloseable {
 
         @Override
         public long randomBelow(long bound) {
-            return ThreadLocalRandom.current().nextLong(bound);
+            return host.randomBelow().applyAsLong(bound);
+        }
+
+        @Override
+        public long skippedNanos() {
+            return host.skippedNanos().getAsLong();
+        }
+
+        @Override
+        public ThreadOwner threads() {
+            return network.threads();
         }
 
         @Override
@@ -495,7 +540,7 @@ public final class EtcdServer implements AutoCloseable {
                     boot.snapshots(),
                     config.memberDir().resolve("snap"),
                     config.memberDir(),
-                    config.quotaBackendBytes(),
+                    host.storage()::replacement,
                     storeWork,
                     listener);
         }

@@ -24,7 +24,7 @@ import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.peer.PeerHashClient;
 import dev.cairn.server.thread.Duty;
-import dev.cairn.threads.ThreadPools;
+import dev.cairn.threads.ThreadOwner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +47,7 @@ final class Housekeeping implements AutoCloseable {
     private final CorruptionCheck check;
     private final long memberId;
     private final BooleanSupplier leading;
-    private final ExecutorService checks = ThreadPools.create("etcd-check", 1);
+    private final ExecutorService checks;
 
     Housekeeping(
             ServerConfig config,
@@ -60,7 +60,9 @@ final class Housekeeping implements AutoCloseable {
             Quota quota,
             PeerClient peers,
             Duration requestLimit,
+            ThreadOwner threads,
             long nowNanos) {
+        this.checks = threads.newPool("etcd-check", 1);
         this.config = config;
         this.store = store;
         this.proposer = proposer;

@@ -7,7 +7,6 @@ import dev.cairn.server.api.DiscoveryException;
 import dev.cairn.server.api.StartException;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.DiscoveryUrl;
-import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.Notice;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
@@ -15,16 +14,12 @@ import dev.cairn.server.config.StartFields;
 import dev.cairn.server.config.StartupHint;
 import dev.cairn.server.config.Subcommand;
 import dev.cairn.server.discovery.DiscoveryAdvice;
-import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.logging.Logs;
 import dev.cairn.server.logging.StartConfigurator;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.names.SystemNames;
-import dev.cairn.server.net.ClientPort;
 import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.peer.PeerPort;
 import dev.cairn.server.systemd.ServiceManager;
-import dev.cairn.server.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -32,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
@@ -48,9 +44,6 @@ public final class Main {
 
     /** The exit status of a Go program that panics. */
     private static final int EXIT_PANIC = 2;
-
-    /** How long running calls may take to finish when the process is stopped. */
-    private static final Duration STOP_GRACE = Duration.ofSeconds(1);
 
     /** How long a member keeps running after its removal from the cluster. */
     private static final Duration REMOVED_GRACE = Duration.ofSeconds(1);
@@ -189,51 +182,23 @@ public final class Main {
     private static void serve(ServerConfig config, Logger log)
             throws IOException, StartException, InterruptedException {
         AtomicBoolean stopping = new AtomicBoolean();
-        CompletableFuture<ClientPort.Content> content = new CompletableFuture<>();
+        HeapTrimmer trimmer = HeapTrimmer.ofProcess();
         EventLoops loops = EventLoops.open();
-        long trimMillis = HeapTrimmer.INTERVAL.toMillis();
-        loops.group().scheduleWithFixedDelay(HeapTrimmer.ofProcess(), trimMillis, trimMillis, TimeUnit.MILLISECONDS);
-        CompletableFuture<HttpHandler> peerContent = new CompletableFuture<>();
-        CompletableFuture<EtcdServer> member = new CompletableFuture<>();
-        PeerTls peerTls = PeerTls.of(config);
-        PeerPort peers = PeerPort.bind(
-                config,
-                loops,
-                peerTls.listeners(),
-                peerContent::join,
-                () -> member.join().newRaftHandler());
-        log.atInfo()
-                .setMessage("configuring client listeners")
-                .addKeyValue("listen-client-urls", EtcdUrl.texts(config.listenClientUrls()))
-                .log();
-        ClientPort port = ClientPort.bind(config, loops, content::join);
-        Metrics metrics = new Metrics();
-        EtcdServer server = new EtcdServer(
-                config, metrics, loops, peerTls, (thread, failure) -> fail(log, stopping, thread, failure));
-        member.complete(server);
-        content.complete(new ClientPortHandlers(config, server, metrics).content());
-        peerContent.complete(PeerPortHandlers.of(server));
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(() -> stop(log, stopping, peers, port, server, loops), "etcd-stop"));
-        peers.serve();
-        log.atInfo()
-                .setMessage("now serving peer/client/metrics")
-                .addKeyValue("initial-advertise-peer-urls", EtcdUrl.texts(config.initialAdvertisePeerUrls()))
-                .addKeyValue("listen-peer-urls", EtcdUrl.texts(config.listenPeerUrls()))
-                .addKeyValue("advertise-client-urls", EtcdUrl.texts(config.advertiseClientUrls()))
-                .addKeyValue("listen-client-urls", EtcdUrl.texts(config.listenClientUrls()))
-                .addKeyValue("listen-metrics-urls", EtcdUrl.texts(config.listenMetricsUrls()))
-                .log();
+        MemberHost host =
+                MemberHost.ofProcess(config, loops, (thread, failure) -> fail(log, stopping, thread, failure));
+        ListeningMember member = ListeningMember.start(config, new Metrics(), host);
+        EtcdServer server = member.server();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(log, stopping, member, loops), "etcd-stop"));
+        member.servePeers();
         CompletableFuture.anyOf(server.published(), server.removed()).join();
         if (!server.removed().isDone()) {
-            port.serve();
-            log.atInfo().log("ready to serve client requests");
+            member.serveClients();
             ServiceManager.announceReady(log);
             if (Boolean.getBoolean(TERMINAL)) {
                 System.err.println(StartupHint.of(config));
             }
         }
-        server.removed().join();
+        trimHeapUntil(trimmer, server.removed());
         // Leaves time to respond to the client that requested the removal, and to inform the other members.
         TimeUnit.NANOSECONDS.sleep(REMOVED_GRACE.toNanos());
         log.atWarn()
@@ -244,20 +209,23 @@ public final class Main {
         System.exit(0);
     }
 
-    private static void stop(
-            Logger log, AtomicBoolean stopping, PeerPort peers, ClientPort port, EtcdServer server, EventLoops loops) {
+    /** Runs on the main thread, which has no other work and may block. */
+    private static void trimHeapUntil(HeapTrimmer trimmer, CompletableFuture<Void> end) throws InterruptedException {
+        CountDownLatch ended = new CountDownLatch(1);
+        end.thenRun(ended::countDown);
+
+        while (!ended.await(HeapTrimmer.INTERVAL.toNanos(), TimeUnit.NANOSECONDS)) {
+            trimmer.run();
+        }
+    }
+
+    private static void stop(Logger log, AtomicBoolean stopping, ListeningMember member, EventLoops loops) {
         stopping.set(true);
-        if (!server.removed().isDone()) {
+        if (!member.server().removed().isDone()) {
             log.atInfo().log("received signal; shutting down");
         }
         log.atInfo().log("closing etcd server");
-        server.transferLeadership();
-        server.endStreams();
-        port.stop(STOP_GRACE, server::refuseWaiting);
-        log.atInfo().log("stopping serving peer traffic");
-        peers.stop(STOP_GRACE);
-        log.atInfo().log("stopped serving peer traffic");
-        server.close();
+        member.stop();
         loops.close();
         log.atInfo().log("closed etcd server");
         if (ProcessHandle.current().pid() == 1) {

@@ -106,6 +106,7 @@ final class MemberCore {
     final Quota quota;
     final StoreAdmission admission;
     final Authentication authentication;
+    final AuthStore users;
     final Lessor lessor;
     final LeaseRenewals renewals;
     final ResponseHeaders headers;
@@ -189,7 +190,7 @@ final class MemberCore {
                 config.quotaBackendBytes(), store::sizeInUse, store.storage().mapBytes());
         QuotaNotice.write(quota, config.quotaIsDefault());
         admission = new StoreAdmission(quota, alarms, proposals, memberId);
-        AuthStore users = Authentication.restore(config, tokens, random, store);
+        users = Authentication.restore(config, tokens, random, store);
         lessor = new Lessor(
                 store,
                 leaseOptions(config),
@@ -202,12 +203,14 @@ final class MemberCore {
                         metrics.leaseExpiredTotal::increment),
                 instruments,
                 now);
+        lessor.useSkippedTime(environment::skippedNanos);
         lessor.restore();
         leases = new LeaseRole(
                 lessor, TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), environment::wakeHouse);
         store.setLeases(lessor);
         renewals = new LeaseRenewals(lessor, status, reads, clock);
-        authentication = new Authentication(config, users, tokens, random, store, lessor, status, own, timeoutMillis);
+        authentication = new Authentication(
+                config, users, tokens, random, store, lessor, status, own, timeoutMillis, environment.threads());
         headers = new ResponseHeaders(boot.identity().clusterId(), memberId, status::term, store::currentRevision);
         watches = new WatchHub(
                 store,

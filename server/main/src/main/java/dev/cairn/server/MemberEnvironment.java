@@ -11,6 +11,7 @@ import dev.cairn.server.membership.PeerActivity;
 import dev.cairn.server.peer.SnapshotExchange;
 import dev.cairn.server.thread.NanoClock;
 import dev.cairn.server.version.VersionMonitor;
+import dev.cairn.threads.ThreadOwner;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -32,6 +33,14 @@ public interface MemberEnvironment {
 
     /** The clock for deadlines, leases and duties. Any thread. */
     NanoClock clock();
+
+    /** See {@link MemberHost#skippedNanos}. */
+    default long skippedNanos() {
+        return 0;
+    }
+
+    /** Creates the pools of the core. */
+    ThreadOwner threads();
 
     /** A random number from 0 to {@code bound - 1}. Any thread. */
     long randomBelow(long bound);

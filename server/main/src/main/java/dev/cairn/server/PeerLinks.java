@@ -3,6 +3,7 @@ package dev.cairn.server;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
 import dev.cairn.raft.message.Message;
 import dev.cairn.server.api.LeaderLessor;
 import dev.cairn.server.config.EtcdUrl;
@@ -23,7 +24,6 @@ import dev.cairn.server.peer.PeerQueries;
 import dev.cairn.server.peer.PeerVersions;
 import dev.cairn.server.peer.SnapshotExchange;
 import dev.cairn.server.tls.PeerTls;
-import dev.cairn.threads.ThreadPools;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import java.time.Duration;
 import java.util.List;
@@ -46,18 +46,26 @@ final class PeerLinks implements AutoCloseable {
     private final PeerNetwork network;
     private final Metrics metrics;
     private final Runnable onRemoved;
-    private final ExecutorService requestThreads = ThreadPools.create("etcd-ask", PEER_THREADS);
-    private final ExecutorService fileThreads = ThreadPools.create("etcd-peer-file", PEER_THREADS);
+    private final ExecutorService requestThreads;
+    private final ExecutorService fileThreads;
     private final PeerClient client;
     private final PeerQueries queries;
     private final AppendTraffic traffic = new AppendTraffic();
     private @Nullable PeerConnections connections;
 
     /** @param onRemoved called, possibly more than once, when another member reports that this one has been removed */
-    PeerLinks(ServerConfig config, EventLoops loops, PeerTls tls, Metrics metrics, Runnable onRemoved) {
+    PeerLinks(
+            ServerConfig config,
+            EventLoops loops,
+            PeerTls tls,
+            PeerRoutes routes,
+            Metrics metrics,
+            Runnable onRemoved) {
         this.config = config;
-        this.network =
-                new PeerNetwork(loops.group(), loops.tcpClient(), loops.unixClient(), fileThreads, tls::nettyContext);
+        this.requestThreads = loops.threads().newPool("etcd-ask", PEER_THREADS);
+        this.fileThreads = loops.threads().newPool("etcd-peer-file", PEER_THREADS);
+        this.network = new PeerNetwork(
+                loops.group(), loops.tcpClient(), loops.unixClient(), fileThreads, tls::nettyContext, routes);
         this.client = new PeerClient(network.withBlocking(requestThreads));
         this.queries = new PeerQueries(client);
         this.metrics = metrics;

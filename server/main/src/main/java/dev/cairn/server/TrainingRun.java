@@ -108,9 +108,9 @@ public final class TrainingRun {
         return new EtcdServer(
                 config,
                 new Metrics(),
-                loops,
                 tls,
-                (thread, failure) -> Runtime.getRuntime().halt(1));
+                MemberHost.ofProcess(
+                        config, loops, (thread, failure) -> Runtime.getRuntime().halt(1)));
     }
 
     private static void foundAndEnd(ServerConfig config) throws Exception {

@@ -17,6 +17,7 @@ import dev.cairn.server.v2.ExpiredDirectorySweeper;
 import dev.cairn.server.v2.KeyPages;
 import dev.cairn.server.v2.MemberV3Store;
 import dev.cairn.server.v2.admin.AdminPages;
+import dev.cairn.v2.Clocks;
 import dev.cairn.v2.Layout;
 import dev.cairn.v2.V3Store;
 import java.util.List;
@@ -48,7 +49,8 @@ final class V2Api {
             Tracing tracing,
             Executor readers,
             Renewals renewals,
-            AdminPages admin) {
+            AdminPages admin,
+            Clocks clocks) {
         this.core = core;
         this.admin = admin;
         this.readers = readers;
@@ -60,8 +62,9 @@ final class V2Api {
                 Long.toHexString(core.headers.clusterId()),
                 core.authentication.keyAccess(),
                 admin.operations(),
-                this::v3);
-        sweeper = new ExpiredDirectorySweeper(this::mayHaveToSweep, () -> v3(readers));
+                this::v3,
+                clocks);
+        sweeper = new ExpiredDirectorySweeper(this::mayHaveToSweep, () -> v3(readers), clocks);
     }
 
     void addTo(Router router) {

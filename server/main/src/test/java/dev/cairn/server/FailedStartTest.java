@@ -46,7 +46,8 @@ class FailedStartTest {
                 "--initial-cluster=default=http://127.0.0.1:2,other=http://127.0.0.1:" + peerPort,
                 "--feature-gates=InitialCorruptCheck=" + checked);
         ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
-        return new EtcdServer(config, new Metrics(), loops, PeerTls.of(config), (thread, cause) -> {});
+        return new EtcdServer(
+                config, new Metrics(), PeerTls.of(config), MemberHost.ofProcess(config, loops, (thread, cause) -> {}));
     }
 
     @Test

@@ -56,7 +56,10 @@ final class RunningMember implements AutoCloseable {
         ServerConfig config = ((Outcome.Start) outcome).config();
         loops = EventLoops.open();
         server = new EtcdServer(
-                config, metrics, loops, PeerTls.of(config), (thread, cause) -> failure.compareAndSet(null, cause));
+                config,
+                metrics,
+                PeerTls.of(config),
+                MemberHost.ofProcess(config, loops, (thread, cause) -> failure.compareAndSet(null, cause)));
         CompletableFuture<ClientPort.Content> content =
                 CompletableFuture.completedFuture(new ClientPortHandlers(config, server, metrics).content());
         port = ClientPort.bind(config, loops, content::join);

@@ -1,13 +1,15 @@
 package dev.cairn.files;
 
-import dev.cairn.threads.ThreadPools;
+import dev.cairn.threads.ThreadOwner;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -43,7 +45,20 @@ public final class RetiredFile implements AutoCloseable {
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private static final ExecutorService RELEASING = ThreadPools.create("etcd-space", 1, WAITING_MAX);
+    private static final Duration FINISH_LIMIT = Duration.ofSeconds(30);
+
+    private static volatile Releaser current = new Releaser();
+
+    private static final class Releaser {
+        final ThreadOwner threads = new ThreadOwner();
+        final ExecutorService pool = threads.newPool("etcd-space", 1, WAITING_MAX);
+
+        void pause() {
+            if (!pool.isShutdown()) {
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        }
+    }
 
     private final FileChannel channel;
     private final Path name;
@@ -97,15 +112,23 @@ public final class RetiredFile implements AutoCloseable {
         if (hasName()) {
             throw new IllegalStateException(name + " is not deleted");
         }
-        if (channel.size() <= PIECE_BYTES) {
+        if (channel.size() <= PIECE_BYTES || !name.getFileSystem().equals(FileSystems.getDefault())) {
             return;
         }
         try {
-            RELEASING.execute(() -> release(() -> LockSupport.parkNanos(PAUSE_NANOS)));
+            Releaser releaser = current;
+            releaser.pool.execute(() -> release(releaser::pause));
             givenBack = true;
         } catch (RejectedExecutionException e) {
             // Too many files are waiting. Closing the file frees its space at once.
         }
+    }
+
+    /** Frees the space of all pending files of this process without pauses, and waits until the thread has ended. */
+    public static void finishAll() {
+        Releaser finished = current;
+        current = new Releaser();
+        finished.threads.awaitEnd(FINISH_LIMIT);
     }
 
     private boolean hasName() throws IOException {

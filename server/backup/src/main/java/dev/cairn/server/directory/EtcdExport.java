@@ -67,8 +67,8 @@ public final class EtcdExport {
             AppliedState applied;
             long revision;
             // Completes any recovery that is due after a crash, as a start does.
-            try (MvccStore store =
-                    new StoreRecovery(directory.wal(), snap, lmdb, 0).open(StoreOptions.lmdb(lmdb, 0), start)) {
+            try (MvccStore store = new StoreRecovery(directory.wal(), snap, lmdb, path -> StoreOptions.lmdb(path, 0))
+                    .open(StoreOptions.lmdb(lmdb, 0), start)) {
                 // Files with this prefix are removed at the next start.
                 Path temporary = snap.resolve("tmp-hand-back");
                 applied = DatabaseExport.write(store, temporary, progress);

@@ -8,6 +8,7 @@ import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.StoreReplacement;
 import dev.cairn.mvcc.Tables;
 import dev.cairn.peers.SnapshotSink;
@@ -35,6 +36,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,6 +96,7 @@ public final class IncomingSnapshots implements AutoCloseable {
     /**
      * @param snap the directory for databases until they are applied
      * @param member the directory in which stores are built
+     * @param stores returns the options of a store in one of its subdirectories
      * @param removing runs the removal of stores that are not needed
      */
     public IncomingSnapshots(
@@ -101,24 +104,14 @@ public final class IncomingSnapshots implements AutoCloseable {
             SnapStore files,
             Path snap,
             Path member,
-            long quotaBytes,
-            Executor removing,
-            Listener listener) {
-        this(identity, files, snap, new StagingStores(member, quotaBytes), removing, listener);
-    }
-
-    IncomingSnapshots(
-            MemberIdentity identity,
-            SnapStore files,
-            Path snap,
-            StagingStores staging,
+            Function<Path, StoreOptions> stores,
             Executor removing,
             Listener listener) {
         this.removing = removing;
         this.identity = identity;
         this.files = files;
         this.snap = snap;
-        this.staging = staging;
+        this.staging = new StagingStores(member, stores);
         this.listener = listener;
     }
 

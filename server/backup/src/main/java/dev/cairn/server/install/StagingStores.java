@@ -27,12 +27,10 @@ final class StagingStores {
     private final Function<Path, StoreOptions> options;
     private final AtomicLong last = new AtomicLong();
 
-    /** @param member the directory that contains the directory of the member's store */
-    StagingStores(Path member, long quotaBytes) {
-        this(member, directory -> StoreOptions.lmdb(directory, Math.max(quotaBytes, 0)));
-    }
-
-    /** @param options returns the options of a store in the given directory */
+    /**
+     * @param member the directory that contains the directory of the member's store
+     * @param options returns the options of a store in the given directory
+     */
     StagingStores(Path member, Function<Path, StoreOptions> options) {
         this.member = member;
         this.options = options;

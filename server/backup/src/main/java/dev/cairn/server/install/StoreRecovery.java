@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,8 +55,11 @@ public final class StoreRecovery {
     private final SnapStore files;
     private final StagingStores staging;
 
-    /** @param lmdb the directory of the store, which may not exist yet */
-    public StoreRecovery(Path wal, Path snap, Path lmdb, long quotaBytes) {
+    /**
+     * @param lmdb the directory of the store, which may not exist yet
+     * @param stores returns the options of a store that is built in the given directory
+     */
+    public StoreRecovery(Path wal, Path snap, Path lmdb, Function<Path, StoreOptions> stores) {
         this.wal = wal;
         this.snap = snap;
         this.lmdb = lmdb;
@@ -64,7 +68,7 @@ public final class StoreRecovery {
         if (member == null) {
             throw new IllegalArgumentException("store has no parent directory: " + lmdb);
         }
-        this.staging = new StagingStores(member, quotaBytes);
+        this.staging = new StagingStores(member, stores);
     }
 
     /**

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.StoreReplacement;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.raft.message.ConfState;
@@ -46,7 +47,7 @@ class IncomingSnapshotsTest {
                 new SnapStore(snap),
                 snap,
                 member,
-                0,
+                path -> StoreOptions.lmdb(path, 0),
                 Runnable::run,
                 IncomingSnapshots.Listener.NONE);
     }

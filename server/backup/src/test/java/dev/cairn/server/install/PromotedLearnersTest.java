@@ -70,7 +70,7 @@ class PromotedLearnersTest {
                 new SnapStore(snap),
                 snap,
                 directory,
-                0,
+                path -> StoreOptions.lmdb(path, 0),
                 Runnable::run,
                 IncomingSnapshots.Listener.NONE)) {
             SnapshotSink sink = incoming.receive(Message.builder(MessageType.SNAP)

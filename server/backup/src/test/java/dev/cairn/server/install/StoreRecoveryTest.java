@@ -70,7 +70,7 @@ class StoreRecoveryTest {
     }
 
     private MvccStore open() throws IOException, StartException {
-        return new StoreRecovery(wal, snap, lmdb, 0)
+        return new StoreRecovery(wal, snap, lmdb, path -> StoreOptions.lmdb(path, 0))
                 .open(StoreOptions.lmdb(lmdb, 0), WalReader.newestSnapshot(wal).orElseThrow());
     }
 

@@ -494,7 +494,7 @@ final class Options {
             "downgrade-check-time", "5s", Section.FEATURES, "Interval between checks of the downgrade status.");
     static final Option<Long> SNAPSHOT_CATCHUP_ENTRIES = unsigned(
             "snapshot-catchup-entries",
-            "5000",
+            Long.toString(ServerConfig.SNAPSHOT_CATCHUP_ENTRIES_DEFAULT),
             Section.FEATURES,
             "Number of log entries retained after a snapshot for slow followers.");
 

@@ -1,5 +1,7 @@
 package dev.cairn.server.config;
 
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +19,7 @@ public final class ServerConfig {
     private static final long BATCH_LIMIT_DEFAULT = 10_000;
     private static final long COMPACTION_BATCH_LIMIT_DEFAULT = 1_000;
     private static final long AUTH_TOKEN_TTL_SECONDS_DEFAULT = 300;
+    public static final long SNAPSHOT_CATCHUP_ENTRIES_DEFAULT = 5000;
     static final int BCRYPT_COST_DEFAULT = 10;
     static final int BCRYPT_COST_MIN = 4;
     static final int BCRYPT_COST_MAX = 31;
@@ -28,10 +31,21 @@ public final class ServerConfig {
 
     private final Values values;
     private final List<Notice> notices;
+    private final FileSystem dataFiles;
 
     ServerConfig(Values values, List<Notice> notices) {
+        this(values, notices, FileSystems.getDefault());
+    }
+
+    private ServerConfig(Values values, List<Notice> notices, FileSystem dataFiles) {
+        this.dataFiles = dataFiles;
         this.values = values;
         this.notices = List.copyOf(notices);
+    }
+
+    /** The same configuration with the data and log directories in another file system. */
+    public ServerConfig withDataIn(FileSystem files) {
+        return new ServerConfig(values, notices, files);
     }
 
     /** The value of an option as given, or its default. */
@@ -57,7 +71,7 @@ public final class ServerConfig {
     }
 
     public Path dataDir() {
-        return Path.of(values.get(Options.DATA_DIR));
+        return dataFiles.getPath(values.get(Options.DATA_DIR));
     }
 
     /** The directory of all files of the member, inside the data directory. */
@@ -67,7 +81,7 @@ public final class ServerConfig {
 
     public Path walDir() {
         String dedicated = values.get(Options.WAL_DIR);
-        return dedicated.isEmpty() ? memberDir().resolve("wal") : Path.of(dedicated);
+        return dedicated.isEmpty() ? memberDir().resolve("wal") : dataFiles.getPath(dedicated);
     }
 
     public long snapshotCount() {

@@ -114,6 +114,7 @@ public final class Bootstrap {
      */
     public static Result run(
             ServerConfig config,
+            Storage medium,
             Consumer<Throwable> onStoreFailure,
             StoreMeter storeMeter,
             WalListener walListener,
@@ -124,21 +125,21 @@ public final class Bootstrap {
         DataDirectory directory = DataDirectory.open(config.dataDir(), config.memberDir(), config.walDir());
         Result result = null;
         try {
-            StoreOptions store = storage(config, directory)
+            StoreOptions store = medium.store(directory.lmdb())
                     .withFlush(config.backendBatchInterval().toNanos(), config.backendBatchLimit(), OVERLAY_BYTES_MAX)
                     .withCompaction(
                             config.compactionBatchLimit(),
                             config.compactionSleepInterval().toNanos())
                     .onFailure(onStoreFailure)
                     .withMeter(storeMeter);
-            WalOptions log = WalOptions.of(segments, walListener);
+
             Bootstrap bootstrap = new Bootstrap(
                     config,
                     directory,
                     store,
-                    config.unsafeNoFsync() ? log.withoutSync() : log,
+                    medium.log(segments, walListener),
                     new SnapStore(directory.snap(), snapListener));
-            result = directory.hasLog() ? bootstrap.restart() : bootstrap.begin(services);
+            result = directory.hasLog() ? bootstrap.restart(medium) : bootstrap.begin(services);
             long threshold = config.bootstrapDefragThresholdBytes();
             if (threshold > 0) {
                 new Defragmentation(result.store()).runAtStart(threshold);
@@ -174,13 +175,6 @@ public final class Bootstrap {
                     .addKeyValue("cluster-version", members.version())
                     .log();
         }
-    }
-
-    private static StoreOptions storage(ServerConfig config, DataDirectory directory) {
-        long quotaBytes = Math.max(config.quotaBackendBytes(), 0);
-        return config.unsafeNoFsync()
-                ? StoreOptions.lmdbWithoutSync(directory.lmdb(), quotaBytes)
-                : StoreOptions.lmdb(directory.lmdb(), quotaBytes);
     }
 
     /** Starts without a log: founds a cluster, or joins one. */
@@ -235,7 +229,7 @@ public final class Bootstrap {
         }
     }
 
-    private Result restart() throws IOException, StartException {
+    private Result restart(Storage medium) throws IOException, StartException {
         if (config.discovery().isPresent() || config.discoveryUrl().isPresent()) {
             LOG.atWarn()
                     .setMessage("discovery token is ignored since cluster already initialized; valid logs are found")
@@ -244,8 +238,7 @@ public final class Bootstrap {
         }
         // The newest snapshot record from which the log can be read; the start of the log if there is none.
         SnapshotMetadata start = WalReader.newestSnapshot(directory.wal()).orElse(SnapshotMetadata.EMPTY);
-        MvccStore store = new StoreRecovery(
-                        directory.wal(), directory.snap(), directory.lmdb(), config.quotaBackendBytes())
+        MvccStore store = new StoreRecovery(directory.wal(), directory.snap(), directory.lmdb(), medium::replacement)
                 .open(storeOptions, start);
         WalReader reader = null;
         try {

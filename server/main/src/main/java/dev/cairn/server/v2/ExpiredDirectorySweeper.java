@@ -1,5 +1,6 @@
 package dev.cairn.server.v2;
 
+import dev.cairn.v2.Clocks;
 import dev.cairn.v2.ExpiredDirectorySweep;
 import dev.cairn.v2.V3Store;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +15,7 @@ public final class ExpiredDirectorySweeper {
     /** After this time a new round may start, in case the result of the previous one was lost. */
     private static final long ROUND_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    private final Clocks clocks;
     private final BooleanSupplier wanted;
     private final Supplier<V3Store> store;
     private volatile boolean running;
@@ -23,7 +25,8 @@ public final class ExpiredDirectorySweeper {
      * @param wanted whether this member is the leader and there may be expired directories
      * @param store creates the store for one round
      */
-    public ExpiredDirectorySweeper(BooleanSupplier wanted, Supplier<V3Store> store) {
+    public ExpiredDirectorySweeper(BooleanSupplier wanted, Supplier<V3Store> store, Clocks clocks) {
+        this.clocks = clocks;
         this.wanted = wanted;
         this.store = store;
     }
@@ -36,8 +39,6 @@ public final class ExpiredDirectorySweeper {
         running = true;
         begun = nowNanos;
         // Failures are ignored: the next round tries again.
-        new ExpiredDirectorySweep(store.get(), SystemClocks.INSTANCE)
-                .round()
-                .whenComplete((done, failure) -> running = false);
+        new ExpiredDirectorySweep(store.get(), clocks).round().whenComplete((done, failure) -> running = false);
     }
 }

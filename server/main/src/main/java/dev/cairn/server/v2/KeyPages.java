@@ -5,6 +5,7 @@ import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpRequest;
 import dev.cairn.server.http.HttpStream;
 import dev.cairn.server.http.Router;
+import dev.cairn.v2.Clocks;
 import dev.cairn.v2.ErrorCode;
 import dev.cairn.v2.EventStream;
 import dev.cairn.v2.KeyRequest;
@@ -31,14 +32,20 @@ public final class KeyPages {
     private static final Set<String> METHODS = Set.of("HEAD", "GET", "PUT", "POST", "DELETE");
     private static final String JSON = "application/json";
 
-    private final KeysApi keys = new KeysApi(SystemClocks.INSTANCE);
+    private final KeysApi keys;
     private final String clusterId;
     private final KeyAccess access;
     private final KeyOperations operations;
     private final Function<Executor, V3Store> store;
 
     /** @param store creates the store for one request, whose results are delivered on the executor */
-    public KeyPages(String clusterId, KeyAccess access, KeyOperations operations, Function<Executor, V3Store> store) {
+    public KeyPages(
+            String clusterId,
+            KeyAccess access,
+            KeyOperations operations,
+            Function<Executor, V3Store> store,
+            Clocks clocks) {
+        this.keys = new KeysApi(clocks);
         this.operations = operations;
         this.clusterId = clusterId;
         this.access = access;

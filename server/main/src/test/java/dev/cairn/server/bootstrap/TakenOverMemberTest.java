@@ -57,6 +57,7 @@ class TakenOverMemberTest {
         ServerConfig config = ((Outcome.Start) CommandLine.read(List.of("--data-dir=" + dataDir), Map.of())).config();
         return Bootstrap.run(
                 config,
+                new DiskStorage(config),
                 failure -> {},
                 StoreMeter.NONE,
                 WalListener.NONE,

@@ -4,7 +4,8 @@ import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.auth.token.JwtTokens;
-import java.util.concurrent.TimeUnit;
+import java.time.Instant;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,8 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class JwtTokenProvider implements TokenProvider {
     private final JwtTokens tokens;
+    private final LongSupplier skippedNanos;
 
-    JwtTokenProvider(JwtTokens tokens) {
+    JwtTokenProvider(JwtTokens tokens, LongSupplier skippedNanos) {
+        this.skippedNanos = skippedNanos;
         this.tokens = tokens;
     }
 
@@ -54,7 +57,7 @@ final class JwtTokenProvider implements TokenProvider {
     }
 
     /** Signed times use the wall clock, which is common to all members. */
-    private static long nowEpochSeconds() {
-        return TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
+    private long nowEpochSeconds() {
+        return Instant.now().plusNanos(skippedNanos.getAsLong()).getEpochSecond();
     }
 }

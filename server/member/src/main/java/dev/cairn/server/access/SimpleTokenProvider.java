@@ -4,6 +4,7 @@ import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.auth.token.SimpleTokens;
 import java.security.SecureRandom;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,8 +16,10 @@ final class SimpleTokenProvider implements TokenProvider {
     private static final int TOKENS_MAX = 100_000;
 
     private final SimpleTokens tokens;
+    private final LongSupplier skippedNanos;
 
-    SimpleTokenProvider(SecureRandom random, long ttlSeconds) {
+    SimpleTokenProvider(SecureRandom random, long ttlSeconds, LongSupplier skippedNanos) {
+        this.skippedNanos = skippedNanos;
         this.tokens = new SimpleTokens(random, ttlSeconds, TOKENS_MAX);
     }
 
@@ -32,7 +35,7 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public String assign(String drawn, long index, String username, long nowNanos) {
-        return tokens.assign(drawn, index, username, nowNanos);
+        return tokens.assign(drawn, index, username, nowNanos + skippedNanos.getAsLong());
     }
 
     @Override
@@ -42,7 +45,7 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public @Nullable AuthInfo identityOf(String token, long revision, long nowNanos) {
-        String username = tokens.usernameOf(token, nowNanos);
+        String username = tokens.usernameOf(token, nowNanos + skippedNanos.getAsLong());
         return username == null ? null : new AuthInfo(username, revision);
     }
 
@@ -53,6 +56,6 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public int doWork(long nowNanos) {
-        return tokens.doWork(nowNanos);
+        return tokens.doWork(nowNanos + skippedNanos.getAsLong());
     }
 }

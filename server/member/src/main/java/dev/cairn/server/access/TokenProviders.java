@@ -19,6 +19,7 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.interfaces.ECPublicKey;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,16 +35,20 @@ public final class TokenProviders {
 
     private TokenProviders() {}
 
-    /** @throws StartException when the type of token is unknown or its keys cannot be used */
-    public static TokenProvider open(ServerConfig config, SecureRandom random) throws StartException {
+    /**
+     * @param skippedNanos the sum of all jumps of a virtual clock, by which tokens age too
+     * @throws StartException when the type of token is unknown or its keys cannot be used
+     */
+    public static TokenProvider open(ServerConfig config, SecureRandom random, LongSupplier skippedNanos)
+            throws StartException {
         try {
             AuthTokenSettings settings = config.authTokenSettings();
             return switch (settings.kind()) {
                 case "simple" -> {
                     LOG.atWarn().log("simple token is not cryptographically signed");
-                    yield new SimpleTokenProvider(random, config.authTokenTtlSeconds());
+                    yield new SimpleTokenProvider(random, config.authTokenTtlSeconds(), skippedNanos);
                 }
-                case "jwt" -> new JwtTokenProvider(jwt(settings));
+                case "jwt" -> new JwtTokenProvider(jwt(settings), skippedNanos);
                 case "" -> none();
                 default -> throw failure(INVALID_OPTIONS, "unknown token type \"" + settings.kind() + '"');
             };

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.PeerProgress;
 import dev.cairn.raft.message.ConfState;
+import dev.cairn.server.config.ServerConfig;
 import java.util.Collection;
 import java.util.function.Supplier;
 
@@ -24,7 +25,7 @@ final class LogRetention {
     private static final long COMPACT_EVERY_ENTRIES = 1000;
 
     /** etcd's default. A lower number asks for a short log, so nothing more is kept for slow followers. */
-    private static final long DEFAULT_RETAINED_ENTRIES = 5000;
+    private static final long DEFAULT_RETAINED_ENTRIES = ServerConfig.SNAPSHOT_CATCHUP_ENTRIES_DEFAULT;
 
     private static final long RETAINED_BYTES_MAX = HeapShare.QUEUE_BYTES_MAX;
 

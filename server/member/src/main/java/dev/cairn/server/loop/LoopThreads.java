@@ -2,6 +2,7 @@ package dev.cairn.server.loop;
 
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.DutyThread;
+import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -33,11 +34,11 @@ public final class LoopThreads {
      *     has applied; called on the Raft loop's thread
      * @param onFailure receives the thread's name and the exception that a loop has thrown
      */
-    public LoopThreads(BooleanSupplier alone, BiConsumer<String, Throwable> onFailure) {
+    public LoopThreads(ThreadOwner threads, BooleanSupplier alone, BiConsumer<String, Throwable> onFailure) {
         this.alone = alone;
-        raft = new DutyThread("etcd-raft", onFailure);
-        log = new DutyThread("etcd-log", onFailure);
-        apply = new DutyThread("etcd-apply", onFailure);
+        raft = new DutyThread(threads, "etcd-raft", onFailure);
+        log = new DutyThread(threads, "etcd-log", onFailure);
+        apply = new DutyThread(threads, "etcd-apply", onFailure);
     }
 
     /** @param together whether to run all loops on one thread, because the member starts as the only one */

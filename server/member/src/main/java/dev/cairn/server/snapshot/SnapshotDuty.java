@@ -14,6 +14,7 @@ import dev.cairn.wal.WalWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +50,9 @@ public final class SnapshotDuty implements Duty {
     private volatile boolean forced;
     private volatile long lastIndex;
     private long nextPurgeNanos;
+
+    /** Set when the log has released segments. Deleting them soon keeps a fast log from piling up gigabytes. */
+    private final AtomicBoolean recorded = new AtomicBoolean();
 
     /**
      * @param entriesBetween a snapshot is written when more than this many entries have been applied since the last
@@ -116,7 +120,7 @@ public final class SnapshotDuty implements Duty {
 
     @Override
     public int doWork(long nowNanos) throws IOException {
-        if (nowNanos - nextPurgeNanos >= 0) {
+        if (recorded.getAndSet(false) || nowNanos - nextPurgeNanos >= 0) {
             nextPurgeNanos = nowNanos + PURGE_INTERVAL_NANOS;
             snapshots.purge(filesKept);
             // A received database is no longer needed once the store is durable beyond its index.
@@ -130,12 +134,13 @@ public final class SnapshotDuty implements Duty {
         SnapshotMetadata metadata =
                 new SnapshotMetadata(ConfStateFormat.confState(due.cluster()), due.index(), due.term());
         snapshots.save(new Snapshot(V2StoreFormat.encode(due.cluster()), metadata));
-        log.markSnapshot(
-                metadata,
-                () -> LOG.atInfo()
-                        .setMessage("saved snapshot to disk")
-                        .addKeyValue("snapshot-index", due.index())
-                        .log());
+        log.markSnapshot(metadata, () -> {
+            recorded.set(true);
+            LOG.atInfo()
+                    .setMessage("saved snapshot to disk")
+                    .addKeyValue("snapshot-index", due.index())
+                    .log();
+        });
         lastIndex = Math.max(lastIndex, due.index());
         mark = null;
         return 1;

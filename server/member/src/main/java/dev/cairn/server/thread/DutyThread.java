@@ -1,5 +1,6 @@
 package dev.cairn.server.thread;
 
+import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -20,6 +21,7 @@ public final class DutyThread implements Runnable {
     private static final int RUNNING = 0;
     private static final int ABOUT_TO_SLEEP = 1;
 
+    private final ThreadOwner owner;
     private final String name;
     private volatile List<Duty> duties = List.of();
     private final BiConsumer<String, Throwable> onFailure;
@@ -31,7 +33,8 @@ public final class DutyThread implements Runnable {
      * @param name the thread's name, at most 15 characters so that the kernel shows all of it
      * @param onFailure receives the thread's name and the exception that a duty has thrown
      */
-    public DutyThread(String name, BiConsumer<String, Throwable> onFailure) {
+    public DutyThread(ThreadOwner owner, String name, BiConsumer<String, Throwable> onFailure) {
+        this.owner = owner;
         this.name = name;
         this.onFailure = onFailure;
     }
@@ -42,7 +45,7 @@ public final class DutyThread implements Runnable {
      */
     public void start(List<Duty> work) {
         duties = List.copyOf(work);
-        Thread started = new Thread(this, name);
+        Thread started = owner.newThread(name, this);
         thread = started;
         started.start();
     }
@@ -105,6 +108,7 @@ public final class DutyThread implements Runnable {
     }
 
     private int round() throws Exception {
+        owner.pausePoint();
         int work = 0;
         for (Duty duty : duties) {
             work += duty.doWork(System.nanoTime());

@@ -74,7 +74,7 @@ class AccessTest {
 
     private final AppliedIndexWaitsTest.AppliedAt status = new AppliedIndexWaitsTest.AppliedAt();
     private final AppliedIndexWaits waits = new AppliedIndexWaits(status, 1000);
-    private final SimpleTokenProvider tokens = new SimpleTokenProvider(new SecureRandom(), TTL_SECONDS);
+    private final SimpleTokenProvider tokens = new SimpleTokenProvider(new SecureRandom(), TTL_SECONDS, () -> 0);
     private final ArrayDeque<Runnable> eventLoop = new ArrayDeque<>();
     private final List<Object> outcomes = new ArrayList<>();
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));

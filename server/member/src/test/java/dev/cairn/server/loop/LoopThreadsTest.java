@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.Mailbox;
+import dev.cairn.threads.ThreadOwner;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,7 +24,7 @@ class LoopThreadsTest {
     private final AtomicBoolean alone = new AtomicBoolean(true);
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final LoopThreads threads =
-            new LoopThreads(alone::get, (thread, cause) -> failure.compareAndSet(null, cause));
+            new LoopThreads(new ThreadOwner(), alone::get, (thread, cause) -> failure.compareAndSet(null, cause));
 
     /** Counts the items that it takes and records the thread that runs it. */
     private static final class Counting implements Duty {

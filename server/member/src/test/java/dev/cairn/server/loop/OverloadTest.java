@@ -34,6 +34,7 @@ import dev.cairn.server.membership.MemberFormat;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.testing.LogInMemory;
 import dev.cairn.server.thread.DutyThread;
+import dev.cairn.threads.ThreadOwner;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
@@ -90,7 +91,8 @@ class OverloadTest {
     private final Set<EtcdError> errors = ConcurrentHashMap.newKeySet();
     private final AtomicInteger outcomes = new AtomicInteger();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
-    private final DutyThread thread = new DutyThread("overload", (name, cause) -> failure.set(cause));
+    private final DutyThread thread =
+            new DutyThread(new ThreadOwner(), "overload", (name, cause) -> failure.set(cause));
     private final ExecutorService clients = Executors.newFixedThreadPool(CLIENT_THREADS);
     private final StatusBoard status = new StatusBoard(0);
     private MvccStore store;

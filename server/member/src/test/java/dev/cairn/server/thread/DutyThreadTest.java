@@ -2,6 +2,7 @@ package dev.cairn.server.thread;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -19,7 +20,7 @@ class DutyThreadTest {
     @Test
     void shouldSeeEveryItemThatIsOfferedWhileItFallsAsleep() throws InterruptedException {
         int rounds = 20_000;
-        DutyThread thread = new DutyThread("test-duty", (name, failure) -> {});
+        DutyThread thread = new DutyThread(new ThreadOwner(), "test-duty", (name, failure) -> {});
         Mailbox<CountDownLatch> mailbox = new Mailbox<>(10, 10, item -> 1, thread::wake);
         thread.start(List.of(now -> {
             CountDownLatch item = mailbox.poll();
@@ -40,7 +41,7 @@ class DutyThreadTest {
     @Test
     void shouldWakeByItselfAtTheDeadlineOfADuty() throws InterruptedException {
         CountDownLatch rounds = new CountDownLatch(5);
-        DutyThread thread = new DutyThread("test-duty", (name, failure) -> {});
+        DutyThread thread = new DutyThread(new ThreadOwner(), "test-duty", (name, failure) -> {});
         thread.start(List.of(new Duty() {
             private long next = System.nanoTime();
 
@@ -67,7 +68,7 @@ class DutyThreadTest {
     void shouldFinishPendingWorkAndCallOnStopOnItsOwnThread() {
         AtomicInteger left = new AtomicInteger(1000);
         CompletableFuture<Thread> stoppedOn = new CompletableFuture<>();
-        DutyThread thread = new DutyThread("test-duty", (name, failure) -> {});
+        DutyThread thread = new DutyThread(new ThreadOwner(), "test-duty", (name, failure) -> {});
         thread.start(List.of(new Duty() {
             @Override
             public int doWork(long nowNanos) {
@@ -88,8 +89,10 @@ class DutyThreadTest {
     @Test
     void shouldEndAndReportWhenADutyFails() throws Exception {
         CompletableFuture<String> reported = new CompletableFuture<>();
-        DutyThread thread =
-                new DutyThread("test-duty", (name, failure) -> reported.complete(name + " " + failure.getMessage()));
+        DutyThread thread = new DutyThread(
+                new ThreadOwner(),
+                "test-duty",
+                (name, failure) -> reported.complete(name + " " + failure.getMessage()));
         thread.start(List.of(now -> {
             throw new IllegalStateException("broken");
         }));

@@ -126,7 +126,7 @@ public final class GrpcProxy implements AutoCloseable {
                         loops.unixClient(),
                         loops.lookups(),
                         settings.members().tls()::forHttp)),
-                metrics::render,
+                () -> metrics.scrape(loops.lookups()),
                 endpoints.get((int) Math.floorMod(System.nanoTime(), (long) endpoints.size())));
         leader.open();
         if (!settings.autoSync().isZero() && !settings.autoSync().isNegative()) {

@@ -57,7 +57,7 @@ final class ProxyPages {
     private final Check members;
     private final Check proxy;
     private final PeerClient client;
-    private final Supplier<String> metrics;
+    private final Supplier<CompletionStage<String>> metrics;
     private final String metricsEndpoint;
 
     /**
@@ -67,7 +67,12 @@ final class ProxyPages {
      * @param metrics of the proxy
      * @param metricsEndpoint the member whose metrics are shown
      */
-    ProxyPages(Kv kv, @Nullable Channel own, PeerClient client, Supplier<String> metrics, String metricsEndpoint) {
+    ProxyPages(
+            Kv kv,
+            @Nullable Channel own,
+            PeerClient client,
+            Supplier<CompletionStage<String>> metrics,
+            String metricsEndpoint) {
         this.members = new Check(() -> read(kv));
         this.proxy = new Check(() -> own == null
                 ? CompletableFuture.completedFuture("no connection to proxy")
@@ -86,10 +91,11 @@ final class ProxyPages {
         router.get("/proxy/health", request -> proxy.ask().thenApply(error -> health("/proxy/health", error)));
         router.any(
                 "/proxy/metrics",
-                request -> CompletableFuture.completedFuture(HttpAnswer.of(
-                        200,
-                        "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
-                        metrics.get().getBytes(StandardCharsets.UTF_8))));
+                request -> metrics.get()
+                        .thenApply(text -> HttpAnswer.of(
+                                200,
+                                "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
+                                text.getBytes(StandardCharsets.UTF_8))));
         router.any("/metrics", this::metricsOfMember);
     }
 

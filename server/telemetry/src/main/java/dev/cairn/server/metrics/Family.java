@@ -1,8 +1,10 @@
 package dev.cairn.server.metrics;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -19,6 +21,7 @@ public final class Family<S> {
     private final Supplier<S> maker;
     private final Map<String, S> series = new ConcurrentSkipListMap<>();
     private final S overflow;
+    private BiConsumer<Map<String, String>, S> observer = (labels, created) -> {};
 
     Family(String name, List<String> labelNames, Supplier<S> maker) {
         this.name = name;
@@ -49,13 +52,35 @@ public final class Family<S> {
         if (known != null) {
             return known;
         }
-        return series.size() >= SERIES_MAX ? overflow : series.computeIfAbsent(key, k -> maker.get());
+        if (series.size() >= SERIES_MAX) {
+            return overflow;
+        }
+        S created = maker.get();
+        known = series.putIfAbsent(key, created);
+        if (known != null) {
+            return known;
+        }
+        Map<String, String> byName = new HashMap<>();
+        for (int i = 0; i < values.length; i++) {
+            byName.put(labelNames.get(i), values[i]);
+        }
+        observer.accept(byName, created);
+        return created;
+    }
+
+    /** Sets the receiver of each new series and its labels. Call before the first use. */
+    void observe(BiConsumer<Map<String, String>, S> newObserver) {
+        observer = newObserver;
     }
 
     /** Removes a series. Callers that still hold it count without effect. */
     public void remove(String... values) {
         S removed = with(values);
         series.values().remove(removed);
+        if (removed instanceof Gauge gauge) {
+            // An observer may still read it.
+            gauge.set(0);
+        }
     }
 
     List<String> labelNames() {

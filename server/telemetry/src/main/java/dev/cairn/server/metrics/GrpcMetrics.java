@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Counts calls by method and code, messages, and bytes in both directions. Uses stream tracers instead of interceptors,
  * because tracers know the message sizes and do not wrap the calls. Thread-safe.
  *
- * <p>As in etcd, the series of every method and code exist from the start, except those of locks and elections, which
+ * <p>As in etcd, every scrape has the series of every method and code, except those of locks and elections, which
  * exist from their first call, because etcd registers these services after its metrics. Calls of unknown methods are
  * not counted.
  */
@@ -56,8 +56,8 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
     private final Counter receivedBytes;
     private final Counter sentBytes;
-    private final Map<String, Method> methods = new HashMap<>();
-    private final Map<String, Supplier<Method>> later = new ConcurrentHashMap<>();
+
+    private final Map<String, Supplier<Method>> served = new HashMap<>();
     private final Map<String, Method> called = new ConcurrentHashMap<>();
     private final ServerStreamTracer unserved = new ServerStreamTracer() {};
 
@@ -67,11 +67,8 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
         private final AtomicReferenceArray<@Nullable Counter> byCode = new AtomicReferenceArray<>(CODES.size());
 
         /** @param series returns the series for a code, the same one for each call */
-        Codes(IntFunction<Counter> series, boolean fromStart) {
+        Codes(IntFunction<Counter> series) {
             this.series = series;
-            for (int code = 0; fromStart && code < CODES.size(); code++) {
-                byCode.set(code, series.apply(code));
-            }
         }
 
         Counter of(int code) {
@@ -120,8 +117,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
                 String name = String.valueOf(method.getBareMethodName());
                 String type = type(method.getType());
                 Supplier<Method> series = () -> {
-                    boolean fromStart = !SHOWN_WHEN_CALLED.contains(serviceName);
-                    Codes byCode = new Codes(code -> handled.with(CODES.get(code), name, serviceName, type), fromStart);
+                    Codes byCode = new Codes(code -> handled.with(CODES.get(code), name, serviceName, type));
                     return new Method(
                             started.with(name, serviceName, type),
                             received.with(name, serviceName, type),
@@ -131,13 +127,25 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
                             method.getType() == MethodDescriptor.MethodType.BIDI_STREAMING,
                             seconds == null ? null : seconds.with(name, serviceName, type));
                 };
-                if (SHOWN_WHEN_CALLED.contains(serviceName)) {
-                    later.put(method.getFullMethodName(), series);
-                } else {
-                    methods.put(method.getFullMethodName(), series.get());
+                served.put(method.getFullMethodName(), series);
+            }
+        }
+    }
+
+    /** Creates the series that etcd shows before their first use. They are about a thousand. */
+    void addUnusedSeries() {
+        for (String name : served.keySet()) {
+            if (!SHOWN_WHEN_CALLED.contains(MethodDescriptor.extractFullServiceName(name))) {
+                for (int code = 0; code < CODES.size(); code++) {
+                    seriesOf(name).handled().of(code);
                 }
             }
         }
+    }
+
+    private Method seriesOf(String servedMethod) {
+        return called.computeIfAbsent(
+                servedMethod, name -> Objects.requireNonNull(served.get(name)).get());
     }
 
     private static String type(MethodDescriptor.MethodType type) {
@@ -151,11 +159,9 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
     @Override
     public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
-        Method method = methods.get(fullMethodName);
-        if (method == null && later.containsKey(fullMethodName)) {
-            method = called.computeIfAbsent(
-                    fullMethodName,
-                    name -> Objects.requireNonNull(later.get(name)).get());
+        Method method = called.get(fullMethodName);
+        if (method == null && served.containsKey(fullMethodName)) {
+            method = seriesOf(fullMethodName);
         }
         return method == null ? unserved : new CallTracer(method);
     }

@@ -57,6 +57,10 @@ public final class Histogram extends Series {
         observe(nanos / NANOS_PER_SECOND);
     }
 
+    double sum() {
+        return sum.sum();
+    }
+
     public long count() {
         long count = 0;
         for (LongAdder bucket : counts) {

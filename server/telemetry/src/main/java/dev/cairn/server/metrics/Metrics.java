@@ -2,35 +2,56 @@ package dev.cairn.server.metrics;
 
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All metrics of a member. Created once by main and passed to the components that count. There is no global instance,
  * so several members can run in one process. Thread-safe.
  */
 public final class Metrics {
-    private final Registry registry = new Registry();
+    public final ServerMetrics server;
+    public final MvccMetrics mvcc;
+    public final DiskMetrics disk;
+    public final NetworkMetrics network;
+    public final CairnMetrics own;
+    public final ProxyMetrics proxy;
 
-    public final ServerMetrics server = new ServerMetrics(registry);
-    public final MvccMetrics mvcc = new MvccMetrics(registry);
-    public final DiskMetrics disk = new DiskMetrics(registry);
-    public final NetworkMetrics network = new NetworkMetrics(registry);
-    public final CairnMetrics own = new CairnMetrics(registry);
-    private final JvmMetrics runtime = new JvmMetrics(registry);
-    private volatile Executor loader = Runnable::run;
+    private final Registry registry;
 
-    private final Gauge scrapesInFlight =
-            registry.gauge("promhttp_metric_handler_requests_in_flight", "Scrapes in flight.");
-    private final Family<Counter> scrapes =
-            registry.counters("promhttp_metric_handler_requests_total", "Scrapes by status.", "code");
-    private final Counter scrapesAnswered = scrapes.with("200");
-    public final ProxyMetrics proxy = new ProxyMetrics(registry);
+    private final Gauge scrapesInFlight;
+    private final Counter scrapesAnswered;
+    private volatile @Nullable GrpcMetrics calls;
+
+    /** Held while the series are added that only scrapes need. */
+    private final Object loading = new Object();
+
+    private volatile boolean loaded;
 
     public Metrics() {
+        this(series -> {});
+    }
+
+    /** @param observer receives each series once, on the thread that creates it; must not block */
+    public Metrics(Consumer<SeriesView> observer) {
+        registry = new Registry(observer);
+        server = new ServerMetrics(registry);
+        mvcc = new MvccMetrics(registry);
+        disk = new DiskMetrics(registry);
+        network = new NetworkMetrics(registry);
+        own = new CairnMetrics(registry);
+        proxy = new ProxyMetrics(registry);
+
+        scrapesInFlight = registry.gauge("promhttp_metric_handler_requests_in_flight", "Scrapes in flight.");
+        Family<Counter> scrapes =
+                registry.counters("promhttp_metric_handler_requests_total", "Scrapes by status.", "code");
+        scrapesAnswered = scrapes.with("200");
         // These series exist from the start, as in etcd.
         scrapes.with("500");
         scrapes.with("503");
-        ProcessMetrics.addTo(registry);
     }
 
     /**
@@ -39,7 +60,9 @@ public final class Metrics {
      * @param extensive adds the latencies of calls
      */
     public GrpcMetrics grpc(List<ServerServiceDefinition> services, boolean extensive) {
-        return new GrpcMetrics(registry, network, services, extensive);
+        GrpcMetrics created = new GrpcMetrics(registry, network, services, extensive);
+        calls = created;
+        return created;
     }
 
     /**
@@ -52,6 +75,7 @@ public final class Metrics {
 
     /** Lists all metrics: name, type, labels and bucket bounds of each, separated by tabs. */
     List<String> declared() {
+        load();
         return registry.declared();
     }
 
@@ -60,15 +84,32 @@ public final class Metrics {
         return ProcessMetrics.openFilesMax();
     }
 
-    /** Sets the executor that loads the metrics of the Java runtime. Without it, the first scrape waits for them. */
-    public void loadBy(Executor executor) {
-        loader = executor;
+    /** As {@link #render}, without blocking: the first scrape loads Micrometer, and does so on the executor. */
+    public CompletionStage<String> scrape(Executor loader) {
+        return loaded
+                ? CompletableFuture.completedFuture(render())
+                : CompletableFuture.supplyAsync(this::render, loader);
+    }
+
+    private void load() {
+        synchronized (loading) {
+            if (loaded) {
+                return;
+            }
+            JvmMetrics.addTo(registry);
+            ProcessMetrics.addTo(registry);
+            GrpcMetrics grpc = calls;
+            if (grpc != null) {
+                grpc.addUnusedSeries();
+            }
+            loaded = true;
+        }
     }
 
     /** Returns all series with their current values in Prometheus' text format. The call itself is counted too. */
     public String render() {
+        load();
         scrapesInFlight.increment();
-        runtime.load(loader);
         try {
             return registry.render();
         } finally {

@@ -2,21 +2,17 @@ package dev.cairn.server.metrics;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
  * Metrics that the operating system has about this process, read from {@code /proc} for each scrape. They are omitted
- * on systems without {@code /proc}. The JVM's management beans provide some of them, but loading these takes longer
- * than the whole start of the server. Thread-safe.
+ * on systems without {@code /proc}. Micrometer has no binder for them. Thread-safe.
  */
 final class ProcessMetrics {
     private static final Path PROC = Path.of("/proc/self");
     private static final double CLOCK_TICKS_PER_SECOND = 100;
     private static final double PAGE_BYTES = 4096;
-    private static final int STAT_UTIME = 11;
-    private static final int STAT_STIME = 12;
     private static final int STAT_START = 19;
     private static final int STAT_VSIZE = 20;
     private static final int STAT_RSS = 21;
@@ -24,11 +20,6 @@ final class ProcessMetrics {
     private ProcessMetrics() {}
 
     static void addTo(Registry registry) {
-        registry.callback(
-                "process_cpu_seconds_total",
-                "CPU seconds used.",
-                "counter",
-                () -> (stat(STAT_UTIME) + stat(STAT_STIME)) / CLOCK_TICKS_PER_SECOND);
         registry.callback(
                 "process_resident_memory_bytes", "Resident memory.", "gauge", () -> stat(STAT_RSS) * PAGE_BYTES);
         registry.callback("process_virtual_memory_bytes", "Virtual memory.", "gauge", () -> stat(STAT_VSIZE));
@@ -42,12 +33,6 @@ final class ProcessMetrics {
                 "Start time of the process, in Unix time.",
                 "gauge",
                 () -> bootTimeSeconds() + stat(STAT_START) / CLOCK_TICKS_PER_SECOND);
-        registry.callback("process_open_fds", "Open file descriptors.", "gauge", ProcessMetrics::openFiles);
-        registry.callback(
-                "process_max_fds", "Maximum number of open file descriptors.", "gauge", () -> limit("Max open files"));
-        registry.callback("os_fd_used", "File descriptors in use.", "gauge", ProcessMetrics::openFiles);
-        registry.callback(
-                "os_fd_limit", "Maximum number of open file descriptors.", "gauge", () -> limit("Max open files"));
         registry.callback(
                 "process_network_receive_bytes_total", "Bytes received from the network.", "counter", () -> network(0));
         registry.callback(
@@ -83,18 +68,6 @@ final class ProcessMetrics {
             }
         }
         return Double.NaN;
-    }
-
-    private static double openFiles() {
-        int count = 0;
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(PROC.resolve("fd"))) {
-            for (Path ignored : files) {
-                count++;
-            }
-        } catch (IOException e) {
-            return Double.NaN;
-        }
-        return count;
     }
 
     /** The sum of a column over all interfaces except the loopback. */

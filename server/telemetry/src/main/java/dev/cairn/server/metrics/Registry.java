@@ -18,6 +18,17 @@ final class Registry {
 
     private static final double[] NO_BOUNDS = {};
 
+    private final Consumer<SeriesView> observer;
+
+    Registry() {
+        this(series -> {});
+    }
+
+    /** @param observer receives each series when it is created, except those of {@link #callback} */
+    Registry(Consumer<SeriesView> observer) {
+        this.observer = observer;
+    }
+
     Counter counter(String name, String help) {
         return single(name, help, "counter", new Counter());
     }
@@ -61,6 +72,7 @@ final class Registry {
     private <S extends Series> S single(String name, String help, String type, S series) {
         double[] bounds = series instanceof Histogram histogram ? histogram.bounds() : NO_BOUNDS;
         add(name, new Entry(help, type, List.of(), bounds, text -> series.render(text, name, "")));
+        observer.accept(SeriesView.of(name, help, type, Map.of(), series));
         return series;
     }
 
@@ -74,6 +86,7 @@ final class Registry {
                         family.labelNames(),
                         bounds,
                         text -> family.series().forEach((labels, series) -> series.render(text, name, labels))));
+        family.observe((labels, series) -> observer.accept(SeriesView.of(name, help, type, labels, series)));
         return family;
     }
 

@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -188,12 +189,17 @@ class MetricsTest {
     void shouldLoadRuntimeMetricsInTheBackground() {
         Metrics metrics = new Metrics();
         List<Runnable> tasks = new ArrayList<>();
-        metrics.loadBy(tasks::add);
-        assertThat(metrics.render()).contains("cairn_jvm_heap_used_bytes ").doesNotContain("cairn_jvm_gc_");
-        assertThat(metrics.render()).doesNotContain("cairn_jvm_gc_");
-        assertThat(tasks).hasSize(1);
+        CompletionStage<String> first = metrics.scrape(tasks::add);
+        assertThat(first).isNotDone();
         tasks.get(0).run();
+        assertThat(first).isCompleted();
+        assertThat(metrics.scrape(tasks::add)).isCompleted();
+        // Micrometer refers weakly to the sources of its meters.
+        System.gc();
         assertThat(metrics.render())
+                .doesNotContain("NaN")
+                .containsPattern("\nprocess_cpu_seconds_total [0-9]{1,3}[.\n]")
+                .contains("\nprocess_open_fds ", "\ncairn_jvm_threads ", "\ncairn_jvm_heap_used_bytes ")
                 .contains("cairn_jvm_gc_collections_total{gc=\"")
                 .contains("cairn_jvm_buffer_used_bytes{pool=\"direct\"} ");
     }

@@ -35,17 +35,15 @@ public final class Pages {
      *
      * @param metrics renders the current metrics in Prometheus' text format; called for each scrape
      */
-    public static void addMetrics(Router router, Supplier<String> metrics) {
-        router.any("/metrics", request -> {
-            byte[] body = metrics.get().getBytes(StandardCharsets.UTF_8);
-            HttpAnswer answer;
-            if (acceptsGzip(request)) {
-                answer = HttpAnswer.of(200, METRICS_TYPE, gzip(body)).with("Content-Encoding", "gzip");
-            } else {
-                answer = HttpAnswer.of(200, METRICS_TYPE, body);
-            }
-            return CompletableFuture.completedFuture(answer);
-        });
+    public static void addMetrics(Router router, Supplier<CompletionStage<String>> metrics) {
+        router.any(
+                "/metrics",
+                request -> metrics.get().thenApply(text -> {
+                    byte[] body = text.getBytes(StandardCharsets.UTF_8);
+                    return acceptsGzip(request)
+                            ? HttpAnswer.of(200, METRICS_TYPE, gzip(body)).with("Content-Encoding", "gzip")
+                            : HttpAnswer.of(200, METRICS_TYPE, body);
+                }));
     }
 
     /**

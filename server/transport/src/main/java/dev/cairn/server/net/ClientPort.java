@@ -296,6 +296,17 @@ public final class ClientPort {
             lastWord.run();
             await(LAST_WORD_LIMIT);
         }
+        cutConnections();
+    }
+
+    /** Stops the port at once. Calls in flight get no response. */
+    public void cut() {
+        http.stop(Duration.ZERO);
+        servers.forEach(GrpcListener::drain);
+        cutConnections();
+    }
+
+    private void cutConnections() {
         for (GrpcListener server : servers) {
             server.cut();
         }

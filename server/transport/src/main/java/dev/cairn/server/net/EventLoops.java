@@ -1,12 +1,13 @@
 package dev.cairn.server.net;
 
-import dev.cairn.threads.ThreadPools;
+import dev.cairn.threads.ThreadOwner;
 import io.grpc.Attributes;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import io.grpc.netty.shaded.io.netty.channel.SingleThreadIoEventLoop;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
@@ -43,16 +44,18 @@ public final class EventLoops implements AutoCloseable {
     /** Maximum number of peer connections that wait for a name lookup. None of them is read meanwhile. */
     private static final int LOOKUPS_MAX = 1024;
 
+    private final ThreadOwner threads;
     private final EventLoopGroup group;
     private final boolean epoll;
     private final ExecutorService handshakes;
     private final ExecutorService lookups;
 
-    private EventLoops(EventLoopGroup group, boolean epoll) {
+    private EventLoops(ThreadOwner threads, EventLoopGroup group, boolean epoll) {
+        this.threads = threads;
         this.group = group;
         this.epoll = epoll;
-        this.handshakes = ThreadPools.create("etcd-tls", 1, HANDSHAKE_TASKS_MAX);
-        this.lookups = ThreadPools.create("etcd-names", LOOKUP_THREADS, LOOKUPS_MAX);
+        this.handshakes = threads.newPool("etcd-tls", 1, HANDSHAKE_TASKS_MAX);
+        this.lookups = threads.newPool("etcd-names", LOOKUP_THREADS, LOOKUPS_MAX);
     }
 
     /** The thread pools besides the event loops, by name. */
@@ -64,16 +67,28 @@ public final class EventLoops implements AutoCloseable {
         boolean epoll = !Boolean.getBoolean("cairn.net.nio") && Epoll.isAvailable();
         int loops = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         IoHandlerFactory selector = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-        return new EventLoops(new MultiThreadIoEventLoopGroup(loops, threads(), selector), epoll);
+        ThreadOwner threads = new ThreadOwner();
+        return new EventLoops(threads, new MultiThreadIoEventLoopGroup(loops, factory(threads), selector), epoll);
     }
 
-    private static ThreadFactory threads() {
+    /**
+     * One loop on the JDK's selector, for a member inside an application. It needs no native code. Unlike a group of
+     * loops, it ends without starting Netty's global thread, which is not a daemon.
+     */
+    public static EventLoops openPortable() {
+        ThreadOwner threads = new ThreadOwner();
+        return new EventLoops(
+                threads, new SingleThreadIoEventLoop(null, factory(threads), NioIoHandler.newFactory()), false);
+    }
+
+    private static ThreadFactory factory(ThreadOwner threads) {
         AtomicInteger next = new AtomicInteger();
-        return work -> {
-            Thread thread = new Thread(work, "etcd-io-" + next.getAndIncrement());
-            thread.setDaemon(true);
-            return thread;
-        };
+        return work -> threads.newThread("etcd-io-" + next.getAndIncrement(), work);
+    }
+
+    /** The owner of these threads. A member on these loops creates its other threads there too. */
+    public ThreadOwner threads() {
+        return threads;
     }
 
     /** The event loops, for outgoing connections. */

@@ -2,7 +2,6 @@ package dev.cairn.server.tls;
 
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.ServerConfig;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +32,7 @@ public final class ClientTls {
         checkUrls(config, given || automatic);
         if (automatic) {
             // As in etcd, the options for authorities and names of client certificates do not apply here.
-            SelfSignedCertificate own =
-                    new SelfSignedCertificate(Path.of(config.dataDir().toString(), "fixtures", "client"));
+            SelfSignedCertificate own = selfSigned(config);
             own.makeIfMissing(hosts(config), config.selfSignedCertValidityYears());
             if (!anyTls(config)) {
                 return null;
@@ -69,6 +67,21 @@ public final class ClientTls {
                 List.of(),
                 config.cipherSuites(),
                 protocols(config)));
+    }
+
+    /** The certificate of {@code --auto-tls}. */
+    public static SelfSignedCertificate selfSigned(ServerConfig config) {
+        return new SelfSignedCertificate(config.dataDir().resolve("fixtures/client"));
+    }
+
+    /**
+     * Creates the certificate of {@code --auto-tls}, if one is needed, with a P-256 key. grpc-java's BoringSSL refuses
+     * the P-521 keys that etcd and {@link #of} create.
+     */
+    public static void prepareForJavaClients(ServerConfig config) throws TlsException {
+        if (config.autoTls() && config.certFile().isEmpty()) {
+            selfSigned(config).makeIfMissing(hosts(config), config.selfSignedCertValidityYears(), "secp256r1");
+        }
     }
 
     private static ServerTls open(TlsSettings settings) throws TlsException {

@@ -3,7 +3,6 @@ package dev.cairn.server.tls;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.ServerConfig;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
-import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,7 +46,7 @@ public final class PeerTls {
             // As in etcd, the options for authorities and names of certificates do not apply here, and no certificate
             // is verified.
             SelfSignedCertificate own =
-                    new SelfSignedCertificate(Path.of(config.dataDir().toString(), "fixtures", "peer"));
+                    new SelfSignedCertificate(config.dataDir().resolve("fixtures/peer"));
             own.makeIfMissing(hosts(config), config.selfSignedCertValidityYears());
             TlsSettings settings = settings(
                     config,

@@ -72,6 +72,10 @@ public final class SelfSignedCertificate {
 
     /** Creates both files unless both exist. */
     public void makeIfMissing(List<String> hosts, long validityYears) throws TlsException {
+        makeIfMissing(hosts, validityYears, "secp521r1");
+    }
+
+    void makeIfMissing(List<String> hosts, long validityYears, String curve) throws TlsException {
         if (validityYears == 0) {
             throw new TlsException("selfSignedCertValidity is invalid,it should be greater than 0");
         }
@@ -87,7 +91,7 @@ public final class SelfSignedCertificate {
         try {
             createDirectory();
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-            generator.initialize(new ECGenParameterSpec("secp521r1"));
+            generator.initialize(new ECGenParameterSpec(curve));
             KeyPair pair = generator.generateKeyPair();
             write(keyFile(), "PRIVATE KEY", pair.getPrivate().getEncoded());
             write(certificateFile(), "CERTIFICATE", certificate(pair, hosts, start, end));

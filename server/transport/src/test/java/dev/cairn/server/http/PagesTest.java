@@ -43,7 +43,7 @@ class PagesTest {
                         Duration.ofMillis(200))
                 .addTo(router);
         Pages.addVersion(router, () -> new Pages.Versions("3.7.1", "3.7.0", "3.7.0"));
-        Pages.addMetrics(router, () -> "a 1\n");
+        Pages.addMetrics(router, () -> CompletableFuture.completedFuture("a 1\n"));
         Pages.addVariables(router, () -> CompletableFuture.completedFuture(Map.of("b", "{\"x\":1}", "a", "[]")));
         router.under("/v3/", r -> CompletableFuture.completedFuture(HttpAnswer.json(404, "v3 " + r.path())));
     }

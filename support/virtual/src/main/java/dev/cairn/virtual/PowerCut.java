@@ -1,4 +1,4 @@
-package dev.cairn.sim.disk;
+package dev.cairn.virtual;
 
 /** Thrown when the machine loses power during a disk operation. Nothing on the machine may continue. */
 public final class PowerCut extends RuntimeException {

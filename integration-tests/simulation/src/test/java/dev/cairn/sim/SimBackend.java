@@ -1,4 +1,4 @@
-package dev.cairn.sim.disk;
+package dev.cairn.sim;
 
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendFigures;
@@ -7,6 +7,7 @@ import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.virtual.PowerCutDisk;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +20,11 @@ public final class SimBackend {
     private SimBackend() {}
 
     /** Opens backends on the given memory; their operations count as operations of the disk. */
-    public static Backend.Factory on(MemoryBackend.Disk memory, SimDisk disk) {
+    public static Backend.Factory on(MemoryBackend.Disk memory, PowerCutDisk disk) {
         return tables -> new Machine(memory.open(tables), disk);
     }
 
-    private record Machine(Backend backend, SimDisk disk) implements Backend {
+    private record Machine(Backend backend, PowerCutDisk disk) implements Backend {
         @Override
         public ReadTxn read() {
             return backend.read();
@@ -68,7 +69,7 @@ public final class SimBackend {
         }
     }
 
-    private record Transaction(WriteTxn txn, SimDisk disk) implements WriteTxn {
+    private record Transaction(WriteTxn txn, PowerCutDisk disk) implements WriteTxn {
         @Override
         public ByteBuffer reserve(TableRef table, byte[] key, int valueBytes) {
             return txn.reserve(table, key, valueBytes);

@@ -1,4 +1,4 @@
-package dev.cairn.sim.disk;
+package dev.cairn.virtual;
 
 import java.io.IOException;
 import java.net.URI;
@@ -23,6 +23,11 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.spi.FileSystemProvider;
 import java.util.ArrayList;
@@ -33,16 +38,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Java's file system interface for a {@link SimDisk}. Implements only what logs use; all other operations throw
+ * Java's file system interface for a {@link MemoryDisk}. Implements only what members use; all other operations throw
  * {@link UnsupportedOperationException}.
  */
-final class SimFileSystem extends FileSystem {
-    static final String SCHEME = "sim";
+final class MemoryFileSystem extends FileSystem {
+    static final String SCHEME = "memory";
 
-    private final SimDisk disk;
+    private final MemoryDisk disk;
     private final Provider provider = new Provider();
 
-    SimFileSystem(SimDisk disk) {
+    MemoryFileSystem(MemoryDisk disk) {
         this.disk = disk;
     }
 
@@ -88,7 +93,7 @@ final class SimFileSystem extends FileSystem {
 
     @Override
     public Path getPath(String first, String... more) {
-        return SimPath.parse(this, more.length == 0 ? first : first + "/" + String.join("/", more));
+        return MemoryPath.parse(this, more.length == 0 ? first : first + "/" + String.join("/", more));
     }
 
     @Override
@@ -108,7 +113,7 @@ final class SimFileSystem extends FileSystem {
 
     private @Nullable Node find(Path path) {
         Node node = disk.root();
-        for (String name : ((SimPath) path).names()) {
+        for (String name : ((MemoryPath) path).names()) {
             node = node instanceof Node.Directory directory ? directory.visible.get(name) : null;
             if (node == null) {
                 return null;
@@ -134,7 +139,7 @@ final class SimFileSystem extends FileSystem {
     }
 
     private static String name(Path path) {
-        List<String> names = ((SimPath) path).names();
+        List<String> names = ((MemoryPath) path).names();
         return names.get(names.size() - 1);
     }
 
@@ -151,12 +156,12 @@ final class SimFileSystem extends FileSystem {
 
         @Override
         public FileSystem getFileSystem(URI uri) {
-            return SimFileSystem.this;
+            return MemoryFileSystem.this;
         }
 
         @Override
         public Path getPath(URI uri) {
-            return SimFileSystem.this.getPath(uri.getPath());
+            return MemoryFileSystem.this.getPath(uri.getPath());
         }
 
         @Override
@@ -177,7 +182,7 @@ final class SimFileSystem extends FileSystem {
             if (writable && options.contains(StandardOpenOption.TRUNCATE_EXISTING) && node instanceof Node.File file) {
                 disk.truncate(file, 0);
             }
-            return new SimFileChannel(disk, node, writable);
+            return new MemoryFileChannel(disk, node, writable);
         }
 
         @Override
@@ -287,7 +292,7 @@ final class SimFileSystem extends FileSystem {
         }
     }
 
-    private record Attributes(Node node) implements BasicFileAttributes {
+    private record Attributes(Node node) implements PosixFileAttributes {
         private static final FileTime BEGINNING = FileTime.fromMillis(0);
 
         @Override
@@ -328,6 +333,21 @@ final class SimFileSystem extends FileSystem {
         @Override
         public long size() {
             return node instanceof Node.File file ? file.visible.size() : 0;
+        }
+
+        @Override
+        public Set<PosixFilePermission> permissions() {
+            return PosixFilePermissions.fromString(isDirectory() ? "rwx------" : "rw-------");
+        }
+
+        @Override
+        public UserPrincipal owner() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public GroupPrincipal group() {
+            throw new UnsupportedOperationException();
         }
 
         @Override

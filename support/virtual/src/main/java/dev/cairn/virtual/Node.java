@@ -1,6 +1,7 @@
-package dev.cairn.sim.disk;
+package dev.cairn.virtual;
 
-import java.util.TreeMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /** A file or a directory, with two states: as visible to running programs, and as it would be after a power cut. */
 abstract class Node {
@@ -10,7 +11,7 @@ abstract class Node {
     }
 
     static final class Directory extends Node {
-        TreeMap<String, Node> visible = new TreeMap<>();
-        TreeMap<String, Node> durable = new TreeMap<>();
+        Map<String, Node> visible = new ConcurrentSkipListMap<>();
+        Map<String, Node> durable = new ConcurrentSkipListMap<>();
     }
 }

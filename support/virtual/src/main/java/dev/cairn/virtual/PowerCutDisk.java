@@ -1,15 +1,15 @@
-package dev.cairn.sim.disk;
+package dev.cairn.virtual;
 
-import java.nio.file.FileSystem;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk: records the write operations in order, and when each of its syncs ends.
+ * A disk that can lose power: records the writes in order, and when each sync ends. Confined to one thread.
  *
  * <p><b>Time.</b> Programs take no simulated time, but syncs do: each one lasts as long as configured, and operations
  * issued after it take effect when it has ended ({@link #freeAt}). A power cut at a given time discards all operations
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * part survives, from nothing to everything, in units of sectors. Changes of directories behave as in a journaling file
  * system: if they were not synced, a random number of the earliest ones survives, in order.
  */
-public final class SimDisk {
+public final class PowerCutDisk extends MemoryDisk {
     private static final int SECTOR = 512;
 
     /** Which writes survive if they were not synced. */
@@ -97,7 +97,7 @@ public final class SimDisk {
             }
         }
 
-        private static TreeMap<String, Node> names(Node.Directory directory, boolean durable) {
+        private static Map<String, Node> names(Node.Directory directory, boolean durable) {
             return durable ? directory.durable : directory.visible;
         }
     }
@@ -105,8 +105,6 @@ public final class SimDisk {
     private final LongSupplier clock;
     private final SplittableRandom random;
     private final LongSupplier syncNanos;
-    private final Node.Directory root = new Node.Directory();
-    private final SimFileSystem files;
     private final List<Operation> journal = new ArrayList<>();
     private long freeAt;
     private long operationsUntilCut = Long.MAX_VALUE;
@@ -120,15 +118,10 @@ public final class SimDisk {
      * @param clock the simulated time
      * @param syncNanos returns the duration of each sync
      */
-    public SimDisk(LongSupplier clock, SplittableRandom random, LongSupplier syncNanos) {
+    public PowerCutDisk(LongSupplier clock, SplittableRandom random, LongSupplier syncNanos) {
         this.clock = clock;
         this.random = random;
         this.syncNanos = syncNanos;
-        this.files = new SimFileSystem(this);
-    }
-
-    public FileSystem fileSystem() {
-        return files;
     }
 
     /** When all operations issued so far will have been completed. */
@@ -161,12 +154,12 @@ public final class SimDisk {
         return exchanges;
     }
 
-    void exchanged() {
+    public void exchanged() {
         exchanges++;
     }
 
     /** Counts one operation of the machine. */
-    void beforeOperation() {
+    public void beforeOperation() {
         if (cut || operationsUntilCut-- <= 0) {
             cut = true;
             throw new PowerCut();
@@ -206,7 +199,7 @@ public final class SimDisk {
             torn++;
         }
         journal.clear();
-        reset(root);
+        reset(root());
         freeAt = now;
         cut = false;
         lying = false;
@@ -215,7 +208,7 @@ public final class SimDisk {
     }
 
     private static void reset(Node.Directory directory) {
-        directory.visible = new TreeMap<>(directory.durable);
+        directory.visible = new ConcurrentSkipListMap<>(directory.durable);
         for (Node node : directory.visible.values()) {
             if (node instanceof Node.Directory inner) {
                 reset(inner);
@@ -263,42 +256,39 @@ public final class SimDisk {
 
     // The operations of the file system.
 
-    Node.Directory root() {
-        return root;
-    }
-
-    /** The number of restarts of the machine; files opened before the last one are no longer valid. */
+    @Override
     int starts() {
         return starts;
     }
 
+    @Override
     void write(Node.File file, long at, byte[] bytes) {
         beforeOperation();
-        boolean zeros = true;
-        for (int i = 0; zeros && i < bytes.length; i++) {
-            zeros = bytes[i] == 0;
-        }
-        Write write = new Write(file, freeAt(), at, zeros ? null : bytes, bytes.length);
+        Write write = new Write(file, freeAt(), at, unlessZeros(bytes), bytes.length);
         file.visible.write(at, write.bytes, 0, bytes.length);
         journal.add(write);
     }
 
+    @Override
     void truncate(Node.File file, long size) {
         beforeOperation();
         file.visible.truncate(size);
         journal.add(new Truncate(file, freeAt(), size));
     }
 
+    @Override
     void link(Node.Directory directory, String name, Node node) {
         beforeOperation();
         rename(new Rename(directory, freeAt(), null, null, name, node));
     }
 
+    @Override
     void unlink(Node.Directory directory, String name) {
         beforeOperation();
         rename(new Rename(directory, freeAt(), directory, name, null, null));
     }
 
+    @Override
     void move(Node.Directory from, String name, Node.Directory to, String newName, Node node) {
         beforeOperation();
         rename(new Rename(to, freeAt(), from, name, newName, node));
@@ -309,6 +299,7 @@ public final class SimDisk {
         journal.add(rename);
     }
 
+    @Override
     void sync(Node node) {
         beforeOperation();
         if (lying) {

@@ -1,4 +1,4 @@
-package dev.cairn.sim.disk;
+package dev.cairn.virtual;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,15 +9,15 @@ import java.nio.channels.NonWritableChannelException;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 
-/** An open file or directory of a {@link SimDisk}. Invalid after a restart of the machine. */
-final class SimFileChannel extends FileChannel {
-    private final SimDisk disk;
+/** An open file or directory of a {@link MemoryDisk}. Invalid after a restart of the machine. */
+final class MemoryFileChannel extends FileChannel {
+    private final MemoryDisk disk;
     private final Node node;
     private final boolean writable;
     private final int start;
     private long position;
 
-    SimFileChannel(SimDisk disk, Node node, boolean writable) {
+    MemoryFileChannel(MemoryDisk disk, Node node, boolean writable) {
         this.disk = disk;
         this.node = node;
         this.writable = writable;

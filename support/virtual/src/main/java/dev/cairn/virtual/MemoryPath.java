@@ -1,4 +1,4 @@
-package dev.cairn.sim.disk;
+package dev.cairn.virtual;
 
 import java.net.URI;
 import java.nio.file.FileSystem;
@@ -11,20 +11,20 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A path of a {@link SimFileSystem}. Immutable. */
-record SimPath(SimFileSystem files, boolean absolute, List<String> names) implements Path {
-    static SimPath parse(SimFileSystem files, String text) {
+/** A path of a {@link MemoryFileSystem}. Immutable. */
+record MemoryPath(MemoryFileSystem files, boolean absolute, List<String> names) implements Path {
+    static MemoryPath parse(MemoryFileSystem files, String text) {
         List<String> names = new ArrayList<>();
         for (String name : text.split("/", -1)) {
             if (!name.isEmpty() && !name.equals(".")) {
                 names.add(name);
             }
         }
-        return new SimPath(files, text.startsWith("/"), List.copyOf(names));
+        return new MemoryPath(files, text.startsWith("/"), List.copyOf(names));
     }
 
-    private SimPath with(boolean isAbsolute, List<String> newNames) {
-        return new SimPath(files, isAbsolute, List.copyOf(newNames));
+    private MemoryPath with(boolean isAbsolute, List<String> newNames) {
+        return new MemoryPath(files, isAbsolute, List.copyOf(newNames));
     }
 
     @Override
@@ -69,7 +69,7 @@ record SimPath(SimFileSystem files, boolean absolute, List<String> names) implem
 
     @Override
     public boolean startsWith(Path other) {
-        SimPath path = (SimPath) other;
+        MemoryPath path = (MemoryPath) other;
         return path.absolute == absolute
                 && path.names.size() <= names.size()
                 && names.subList(0, path.names.size()).equals(path.names);
@@ -77,7 +77,7 @@ record SimPath(SimFileSystem files, boolean absolute, List<String> names) implem
 
     @Override
     public boolean endsWith(Path other) {
-        SimPath path = (SimPath) other;
+        MemoryPath path = (MemoryPath) other;
         return path.names.size() <= names.size()
                 && names.subList(names.size() - path.names.size(), names.size()).equals(path.names);
     }
@@ -89,7 +89,7 @@ record SimPath(SimFileSystem files, boolean absolute, List<String> names) implem
 
     @Override
     public Path resolve(Path other) {
-        SimPath path = (SimPath) other;
+        MemoryPath path = (MemoryPath) other;
         if (path.absolute) {
             return path;
         }
@@ -100,12 +100,12 @@ record SimPath(SimFileSystem files, boolean absolute, List<String> names) implem
 
     @Override
     public Path relativize(Path other) {
-        return with(false, ((SimPath) other).names.subList(names.size(), ((SimPath) other).names.size()));
+        return with(false, ((MemoryPath) other).names.subList(names.size(), ((MemoryPath) other).names.size()));
     }
 
     @Override
     public URI toUri() {
-        return URI.create(SimFileSystem.SCHEME + ":" + this);
+        return URI.create(MemoryFileSystem.SCHEME + ":" + this);
     }
 
     @Override

@@ -1,11 +1,11 @@
-package dev.cairn.sim.disk;
+package dev.cairn.virtual;
 
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The content of a file. Pages of zeros take no memory. */
+/** The content of a file. Pages of zeros take no memory. Thread-safe. */
 final class Content {
     private static final int PAGE = 4096;
 
@@ -19,12 +19,12 @@ final class Content {
         size = other.size;
     }
 
-    long size() {
+    synchronized long size() {
         return size;
     }
 
     /** @param bytes null for zeros */
-    void write(long at, byte @Nullable [] bytes, int from, int length) {
+    synchronized void write(long at, byte @Nullable [] bytes, int from, int length) {
         int done = 0;
         while (done < length) {
             long page = (at + done) / PAGE;
@@ -50,7 +50,7 @@ final class Content {
     }
 
     /** @return the number of bytes read; -1 at the end */
-    int read(long at, byte[] into) {
+    synchronized int read(long at, byte[] into) {
         if (at >= size) {
             return -1;
         }
@@ -70,7 +70,7 @@ final class Content {
         return length;
     }
 
-    void truncate(long newSize) {
+    synchronized void truncate(long newSize) {
         if (newSize >= size) {
             return;
         }

@@ -1,0 +1,102 @@
+package dev.cairn.server;
+
+import dev.cairn.server.api.StartException;
+import dev.cairn.server.config.EtcdUrl;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.http.HttpHandler;
+import dev.cairn.server.metrics.Metrics;
+import dev.cairn.server.net.ClientPort;
+import dev.cairn.server.peer.PeerPort;
+import dev.cairn.server.tls.PeerTls;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A member with its peer and client ports. Started and stopped by one thread at a time. */
+public final class ListeningMember {
+    private static final Logger LOG = LoggerFactory.getLogger(ListeningMember.class);
+
+    /** How long running calls may take to finish when the member is stopped. */
+    private static final Duration STOP_GRACE = Duration.ofSeconds(1);
+
+    private final ServerConfig config;
+    private final PeerPort peers;
+    private final ClientPort clients;
+    private final EtcdServer server;
+
+    private ListeningMember(ServerConfig config, PeerPort peers, ClientPort clients, EtcdServer server) {
+        this.config = config;
+        this.peers = peers;
+        this.clients = clients;
+        this.server = server;
+    }
+
+    /**
+     * Binds the ports and starts the member. Connections wait for {@link #servePeers} and {@link #serveClients}. After
+     * a failure, closing the host's event loops releases the ports.
+     */
+    public static ListeningMember start(ServerConfig config, Metrics metrics, MemberHost host)
+            throws IOException, StartException, InterruptedException {
+        CompletableFuture<ClientPort.Content> content = new CompletableFuture<>();
+        CompletableFuture<HttpHandler> peerContent = new CompletableFuture<>();
+        CompletableFuture<EtcdServer> member = new CompletableFuture<>();
+        PeerTls peerTls = PeerTls.of(config);
+        PeerPort peers = PeerPort.bind(
+                config,
+                host.loops(),
+                peerTls.listeners(),
+                peerContent::join,
+                () -> member.join().newRaftHandler());
+        LOG.atInfo()
+                .setMessage("configuring client listeners")
+                .addKeyValue("listen-client-urls", EtcdUrl.texts(config.listenClientUrls()))
+                .log();
+        ClientPort clients = ClientPort.bind(config, host.loops(), content::join);
+        EtcdServer server = new EtcdServer(config, metrics, peerTls, host);
+        member.complete(server);
+        content.complete(new ClientPortHandlers(config, server, metrics).content());
+        peerContent.complete(PeerPortHandlers.of(server));
+        return new ListeningMember(config, peers, clients, server);
+    }
+
+    public EtcdServer server() {
+        return server;
+    }
+
+    public void servePeers() {
+        peers.serve();
+        LOG.atInfo()
+                .setMessage("now serving peer/client/metrics")
+                .addKeyValue("initial-advertise-peer-urls", EtcdUrl.texts(config.initialAdvertisePeerUrls()))
+                .addKeyValue("listen-peer-urls", EtcdUrl.texts(config.listenPeerUrls()))
+                .addKeyValue("advertise-client-urls", EtcdUrl.texts(config.advertiseClientUrls()))
+                .addKeyValue("listen-client-urls", EtcdUrl.texts(config.listenClientUrls()))
+                .addKeyValue("listen-metrics-urls", EtcdUrl.texts(config.listenMetricsUrls()))
+                .log();
+    }
+
+    /** Call after {@link EtcdServer#published}. Does not block. */
+    public void serveClients() {
+        clients.serve();
+        LOG.info("ready to serve client requests");
+    }
+
+    /** Transfers leadership, lets running calls finish, and closes the member. */
+    public void stop() {
+        server.transferLeadership();
+        server.endStreams();
+        clients.stop(STOP_GRACE, server::refuseWaiting);
+        LOG.info("stopping serving peer traffic");
+        peers.stop(STOP_GRACE);
+        LOG.info("stopped serving peer traffic");
+        server.close();
+    }
+
+    /** Closes the ports and their connections at once. The caller closes the server afterwards. */
+    public void disconnect() {
+        clients.cut();
+        peers.stop(Duration.ZERO);
+    }
+}

@@ -1,0 +1,39 @@
+package dev.cairn.server;
+
+import dev.cairn.peers.PeerRoutes;
+import dev.cairn.server.bootstrap.DiskStorage;
+import dev.cairn.server.bootstrap.Storage;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.net.EventLoops;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * What differs between a member in its own process and one inside an application. All parts are thread-safe.
+ *
+ * @param loops the caller closes them after the member
+ * @param skippedNanos the sum of all jumps of a virtual clock. Leases and tokens age by it; timeouts do not
+ * @param randomBelow returns a random number from 0 to its argument, exclusive
+ * @param onFailure receives a thread's name and the reason why the member cannot continue; it must end the process or
+ *     have another thread stop the member
+ */
+public record MemberHost(
+        EventLoops loops,
+        Storage storage,
+        PeerRoutes routes,
+        LongSupplier skippedNanos,
+        LongUnaryOperator randomBelow,
+        BiConsumer<String, Throwable> onFailure) {
+    /** The real disk, network and time. */
+    public static MemberHost ofProcess(ServerConfig config, EventLoops loops, BiConsumer<String, Throwable> onFailure) {
+        return new MemberHost(
+                loops,
+                new DiskStorage(config),
+                PeerRoutes.DIRECT,
+                () -> 0,
+                bound -> ThreadLocalRandom.current().nextLong(bound),
+                onFailure);
+    }
+}

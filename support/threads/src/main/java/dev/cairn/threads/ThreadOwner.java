@@ -1,0 +1,78 @@
+package dev.cairn.threads;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the daemon threads and pools of one member, so that they can be paused and awaited together. Thread-safe.
+ */
+public final class ThreadOwner {
+    private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    private final List<ExecutorService> pools = new CopyOnWriteArrayList<>();
+
+    /** Completes when the latest pause ends; null before the first one. */
+    private volatile @Nullable CompletableFuture<Void> pause;
+
+    /** Returns a thread that is not started yet. */
+    public Thread newThread(String name, Runnable task) {
+        threads.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
+        Thread thread = ThreadPools.daemon(name, task);
+        threads.add(thread);
+        return thread;
+    }
+
+    /** See {@link ThreadPools#create(String, int)}. */
+    public ThreadPoolExecutor newPool(String name, int size) {
+        return own(name, ThreadPools.create(name, size));
+    }
+
+    /** See {@link ThreadPools#create(String, int, int)}. */
+    public ThreadPoolExecutor newPool(String name, int size, int queuedMax) {
+        return own(name, ThreadPools.create(name, size, queuedMax));
+    }
+
+    private ThreadPoolExecutor own(String name, ThreadPoolExecutor pool) {
+        pool.setThreadFactory(task -> newThread(name, task));
+        pools.add(pool);
+        return pool;
+    }
+
+    /** Makes {@link #pausePoint} block until the future completes. */
+    public void pauseUntil(CompletableFuture<Void> end) {
+        pause = end;
+    }
+
+    /** Blocks during a pause. Loops call it between two rounds, where they hold no lock. */
+    public void pausePoint() {
+        CompletableFuture<Void> end = pause;
+        if (end != null) {
+            end.join();
+        }
+    }
+
+    /**
+     * Shuts the pools down and waits for all threads. Those from {@link #newThread} must have been told to end.
+     *
+     * @return the names of the threads that still run after the limit, or after an interrupt of the caller
+     */
+    public List<String> awaitEnd(Duration limit) {
+        pools.forEach(ExecutorService::shutdown);
+        long deadline = System.nanoTime() + limit.toNanos();
+        try {
+            for (Thread thread : threads) {
+                TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return threads.stream().filter(Thread::isAlive).map(Thread::getName).toList();
+    }
+}
