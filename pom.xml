@@ -47,6 +47,7 @@
     <module>server/main</module>
     <module>server/etcdutl</module>
     <module>server/proxy</module>
+    <module>embedded</module>
     <module>deploy</module>
     <module>bench</module>
     <module>integration-tests/simulation</module>

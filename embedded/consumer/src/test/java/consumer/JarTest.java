@@ -1,0 +1,119 @@
+package consumer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cairn.embedded.EmbeddedEtcd;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+
+/** The jar as an application gets it: relocated, without JVM flags, beside jetcd's older libraries. */
+@Timeout(120)
+class JarTest {
+    private static final String CLASS_PATH = System.getProperty("java.class.path");
+
+    private static String locationOf(Class<?> type) throws Exception {
+        return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI())
+                .toString();
+    }
+
+    private static String java(String... arguments) throws Exception {
+        List<String> command = new ArrayList<>(
+                List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return output;
+    }
+
+    @Test
+    void shouldHoldNothingUnderForeignNames() throws Exception {
+        try (JarFile jar = new JarFile(locationOf(EmbeddedEtcd.class))) {
+            assertThat(jar.stream()
+                            .map(JarEntry::getName)
+                            .filter(name -> !name.endsWith("/"))
+                            .filter(name -> !name.matches(
+                                            "dev/cairn/(embedded|shaded)/.*|META-INF/([A-Z]|maven/|services/dev.cairn.shaded).*")
+                                    || name.contains("logback")))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void shouldRunAsAModuleWithSlf4jAloneAndLetTheJvmEnd() throws Exception {
+        String modules = locationOf(EmbeddedEtcd.class) + File.pathSeparator + locationOf(Logger.class);
+
+        assertThat(java(
+                        "-p",
+                        modules,
+                        "--add-modules=dev.cairn.embedded,org.slf4j",
+                        "-cp",
+                        locationOf(Probe.class),
+                        "consumer.Probe",
+                        "unclosed"))
+                .contains("http://127.0.0.1:");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void shouldLeaveNothingAfterAHundredStarts() throws Exception {
+        String withoutNativeLibraries = String.join(
+                File.pathSeparator, locationOf(EmbeddedEtcd.class), locationOf(Logger.class), locationOf(Probe.class));
+        // The limit holds for buffers outside the heap too.
+        String output = java("-Xmx64m", "-cp", withoutNativeLibraries, "consumer.Probe", "leaks");
+
+        System.out.print(output);
+        assertThat(output)
+                .contains("threads: []", "files: 0", "native: false")
+                .containsPattern("heap KiB: (-\\d+|\\d{1,3})\\R");
+    }
+
+    @Test
+    void shouldNameTheFlagsForADataDirectoryAndWorkWithThem(@TempDir Path directory) throws Exception {
+        String nio = "--add-opens=java.base/java.nio=ALL-UNNAMED";
+        String channels = "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED";
+        assertThatThrownBy(EmbeddedEtcd.builder().dataDirectory(directory)::start)
+                .hasMessageContainingAll(nio, channels);
+
+        String[] command = {nio, channels, "-cp", CLASS_PATH, "consumer.Probe", "disk", directory.toString()};
+        assertThat(java(command)).doesNotContain("QUFB");
+        assertThat(java(command)).contains("QUFB");
+    }
+
+    @Test
+    void shouldFindTheLibrariesOfOptionalFeatures(@TempDir Path directory) throws Exception {
+        Path secret = Files.writeString(directory.resolve("secret"), "s".repeat(64));
+        try (var collector = EmbeddedEtcd.start();
+                var etcd = EmbeddedEtcd.builder()
+                        .members(2)
+                        .option("peer-auto-tls", "true")
+                        .option("bcrypt-cost", "4")
+                        .option("auth-token", "jwt,sign-method=HS256,priv-key=" + secret)
+                        .option("enable-distributed-tracing", "true")
+                        .option(
+                                "distributed-tracing-address",
+                                collector.clientUri().getAuthority())
+                        .start()) {
+            Probe.post(etcd, "/v3/auth/user/add", "{\"name\":\"root\",\"password\":\"p\"}");
+            Probe.post(etcd, "/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
+            Probe.post(etcd, "/v3/auth/enable", "");
+
+            assertThat(Probe.post(etcd, "/v3/auth/authenticate", "{\"name\":\"root\",\"password\":\"p\"}"))
+                    .contains("\"token\":\"ey");
+            assertThat(Probe.post(etcd, "/metrics", "")).contains("etcd_server_has_leader 1", "cairn_jvm_threads ");
+        }
+    }
+}

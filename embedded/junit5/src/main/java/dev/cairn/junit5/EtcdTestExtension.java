@@ -1,0 +1,77 @@
+package dev.cairn.junit5;
+
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.platform.commons.support.AnnotationSupport;
+
+/** Implements {@link EtcdTest}. Stateless; a loan is in the store of the test or class that first asks for it. */
+final class EtcdTestExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
+    private static final ExtensionContext.Namespace NAMESPACE =
+            ExtensionContext.Namespace.create(EtcdTestExtension.class);
+
+    /** So a constructor gets the cluster of its test, and not one for the class. */
+    @Override
+    public ExtensionContextScope getTestInstantiationExtensionContextScope(ExtensionContext root) {
+        return ExtensionContextScope.TEST_METHOD;
+    }
+
+    @Override
+    public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+        return EtcdParameters.supports(parameter.getParameter());
+    }
+
+    @Override
+    public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        EtcdTest settings = settings(context);
+        // A store also has the values of the enclosing contexts.
+        ClusterPool.Loan loan = context.getStore(NAMESPACE).get(settings, ClusterPool.Loan.class);
+        if (loan == null) {
+            loan = pool(context).borrow(settings);
+            context.getStore(NAMESPACE).put(settings, loan);
+        }
+        return EtcdParameters.resolve(parameter.getParameter(), loan.etcd());
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) {
+        giveBack(context);
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        giveBack(context);
+    }
+
+    private static void giveBack(ExtensionContext context) {
+        ClusterPool.Loan loan = context.getStore(NAMESPACE).remove(settings(context), ClusterPool.Loan.class);
+        if (loan != null) {
+            if (context.getExecutionException().isPresent()) {
+                context.publishReportEntry(
+                        "etcd.seed", Long.toString(loan.etcd().seed()));
+            }
+            loan.close();
+        }
+    }
+
+    /** The annotation of the method, or else that of the nearest class. */
+    private static EtcdTest settings(ExtensionContext context) {
+        return AnnotationSupport.findAnnotation(context.getElement(), EtcdTest.class)
+                .orElseGet(() -> settings(context.getParent().orElseThrow()));
+    }
+
+    private static ClusterPool pool(ExtensionContext context) {
+        ExtensionContext.Store store = context.getRoot().getStore(NAMESPACE);
+        // JUnit 5 and 6 have no common method that computes an absent value.
+        synchronized (NAMESPACE) {
+            ClusterPool pool = store.get(ClusterPool.class, ClusterPool.class);
+            if (pool == null) {
+                pool = new ClusterPool();
+                store.put(ClusterPool.class, pool);
+            }
+            return pool;
+        }
+    }
+}
