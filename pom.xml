@@ -41,6 +41,7 @@
     <module>server/testing</module>
     <module>server/telemetry</module>
     <module>server/transport</module>
+    <module>server/console</module>
     <module>server/member</module>
     <module>server/backup</module>
     <module>server/v2</module>
@@ -235,6 +236,11 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-transport</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

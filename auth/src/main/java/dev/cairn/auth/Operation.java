@@ -71,6 +71,17 @@ public enum Operation {
     ROLE_GRANT_PERMISSION("etcdserverpb.Auth/RoleGrantPermission", Rule.OPEN, Rule.ADMIN),
     ROLE_REVOKE_PERMISSION("etcdserverpb.Auth/RoleRevokePermission", Rule.OPEN, Rule.ADMIN),
 
+    // Calls that etcd does not have. Those with keys are checked as the range that they read.
+    USAGE("cairnpb.Admin/Usage", Rule.KEYS, Rule.OPEN),
+    BROWSE("cairnpb.Admin/Browse", Rule.KEYS, Rule.OPEN),
+    SEARCH("cairnpb.Admin/Search", Rule.KEYS, Rule.OPEN),
+    HISTORY("cairnpb.Admin/History", Rule.KEYS, Rule.OPEN),
+    QUOTA_LIST("cairnpb.Admin/QuotaList", Rule.ADMIN, Rule.OPEN),
+    QUOTA_SET("cairnpb.Admin/QuotaSet", Rule.ADMIN, Rule.OPEN),
+    AUDIT_TAIL("cairnpb.Admin/AuditTail", Rule.ADMIN, Rule.OPEN),
+    IDENTITY("cairnpb.Admin/Identity", Rule.AUTHENTICATED, Rule.OPEN),
+    OVERVIEW("cairnpb.Admin/Overview", Rule.AUTHENTICATED, Rule.OPEN),
+
     // Entries that members propose by themselves.
     CLUSTER_VERSION_SET(null, Rule.OPEN, Rule.OPEN),
     CLUSTER_MEMBER_ATTRIBUTES_SET(null, Rule.OPEN, Rule.OPEN),

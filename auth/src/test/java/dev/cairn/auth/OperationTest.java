@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
+import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +19,10 @@ class OperationTest {
     @Test
     void shouldHaveRowForEachRpc() {
         Set<Operation> seen = EnumSet.noneOf(Operation.class);
-        for (ServiceDescriptor service : PutRequest.getDescriptor().getFile().getServices()) {
+        List<ServiceDescriptor> services =
+                new ArrayList<>(PutRequest.getDescriptor().getFile().getServices());
+        services.addAll(PrefixQuota.getDescriptor().getFile().getServices());
+        for (ServiceDescriptor service : services) {
             for (MethodDescriptor method : service.getMethods()) {
                 String name = service.getFullName() + "/" + method.getName();
                 Operation operation = Operation.ofRpc(name);

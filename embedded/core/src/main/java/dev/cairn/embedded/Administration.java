@@ -3,6 +3,8 @@ package dev.cairn.embedded;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.lease.LeaseException;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -15,6 +17,7 @@ import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.server.EtcdServer;
 import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.QuotaEntry;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Optional;
@@ -78,6 +81,11 @@ final class Administration {
         }
         for (String role : server.users().roleNames()) {
             apply(request().setAuthRoleDelete(AuthRoleDeleteRequest.newBuilder().setRole(role)));
+        }
+        for (QuotaUsage usage : server.store().quotas().list()) {
+            apply(QuotaEntry.of(PrefixQuota.newBuilder()
+                    .setPrefix(usage.getQuota().getPrefix())
+                    .build()));
         }
         revoke(server.lessor().unsortedLeases());
         apply(request()

@@ -158,8 +158,8 @@ public final class EmbeddedEtcd implements AutoCloseable {
 
     /**
      * Prepares the cluster for the next test: {@linkplain #heal heals} it, turns authentication off, and removes all
-     * keys, history, leases, users, roles and alarms. Addresses and connections stay valid. Revisions keep counting,
-     * because clients rely on that.
+     * keys, history, leases, users, roles, quotas and alarms. Addresses and connections stay valid. Revisions keep
+     * counting, because clients rely on that.
      *
      * @throws EmbeddedEtcdException if the cluster has other members than those that were started here
      */

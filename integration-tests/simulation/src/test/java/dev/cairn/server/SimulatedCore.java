@@ -3,6 +3,7 @@ package dev.cairn.server;
 import com.google.protobuf.MessageLite;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.MvccStore;
+import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.server.access.TokenProviders;
@@ -114,7 +115,11 @@ public final class SimulatedCore {
      * Proposes like the services do: rejects the request immediately if there is no room, and adds the user if
      * authentication is enabled.
      */
-    public void propose(InternalRaftRequest.Builder request, String user, Completion<MessageLite> completion) {
+    public void propose(
+            InternalRaftRequest.Builder request,
+            String user,
+            Completion<MessageLite> completion,
+            Runnable onQuotaRefusal) {
         EtcdError refusal = core.admission.refusal(request);
         if (refusal != null) {
             completion.fail(refusal);
@@ -123,7 +128,15 @@ public final class SimulatedCore {
         if (core.authentication.access().isOn()) {
             request.getHeaderBuilder().setUsername(user).setAuthRevision(authRevision());
         }
-        proposals.propose(request, completion);
+        proposals.propose(request, completion.after(result -> {
+            if (result instanceof QuotaRefusal) {
+                // To the clients it is like this error: a refusal without any effect.
+                onQuotaRefusal.run();
+                completion.fail(EtcdError.REQUEST_TOO_LARGE);
+            } else {
+                completion.complete(result);
+            }
+        }));
     }
 
     /** The revision of users and permissions. */

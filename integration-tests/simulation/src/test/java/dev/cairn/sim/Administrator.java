@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.authpb.UserAddOptions;
+import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.AuthDisableRequest;
@@ -16,7 +17,9 @@ import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.QuotaEntry;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -66,6 +69,9 @@ final class Administrator {
     }
 
     void start(ExtraLoad extraLoad) {
+        if (extraLoad.prefixQuotas()) {
+            limit();
+        }
         if (extraLoad.users()) {
             enable(0);
         }
@@ -146,6 +152,18 @@ final class Administrator {
                 refusals += done ? 0 : 1;
                 visit();
             });
+        });
+    }
+
+    private void limit() {
+        later(2 * SECOND, () -> {
+            SplittableRandom random = scheduler.random();
+            PrefixQuota quota = PrefixQuota.newBuilder()
+                    .setPrefix(ByteString.copyFromUtf8(random.nextBoolean() ? "" : SimClient.ALL_KEYS))
+                    .setMaxKeys(random.nextInt(5))
+                    .setMaxBytes(random.nextInt(2) * random.nextInt(100))
+                    .build();
+            propose(QuotaEntry.of(quota), ROOT, done -> limit());
         });
     }
 

@@ -11,10 +11,11 @@ import java.util.SplittableRandom;
  * @param users whether there are users, and authentication is enabled from time to time
  * @param floods whether a member stalls for seconds while more requests are sent than it can queue; few other faults
  *     occur then
+ * @param prefixQuotas whether the clients' keys have changing quotas, which refuse some writes
  */
-record ExtraLoad(boolean large, long quotaBytes, boolean users, boolean floods) {
+record ExtraLoad(boolean large, long quotaBytes, boolean users, boolean floods, boolean prefixQuotas) {
     static final long NO_QUOTA = -1;
-    static final ExtraLoad NONE = new ExtraLoad(false, NO_QUOTA, false, false);
+    static final ExtraLoad NONE = new ExtraLoad(false, NO_QUOTA, false, false, false);
 
     private static final long QUOTA_BYTES_MIN = 20_000;
     private static final long QUOTA_BYTES_MAX = 220_000;
@@ -25,6 +26,7 @@ record ExtraLoad(boolean large, long quotaBytes, boolean users, boolean floods) 
                 random.nextInt(4) == 0,
                 random.nextInt(4) == 0 ? random.nextLong(QUOTA_BYTES_MIN, QUOTA_BYTES_MAX) : NO_QUOTA,
                 random.nextInt(4) == 0,
-                random.nextInt(8) == 0);
+                random.nextInt(8) == 0,
+                random.nextInt(3) == 0);
     }
 }

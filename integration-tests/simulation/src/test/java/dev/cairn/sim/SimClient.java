@@ -176,6 +176,8 @@ final class SimClient {
             public void fail(EtcdError error) {
                 if (error == EtcdError.LEASE_NOT_FOUND || error == EtcdError.LEASE_EXISTS) {
                     call.answer(new Response(0, new Response.LeaseRefused()));
+                } else if (error == EtcdError.REQUEST_TOO_LARGE) {
+                    call.refuse();
                 } else {
                     call.fail();
                 }
@@ -299,6 +301,14 @@ final class SimClient {
             over = true;
             history.add(Operation.unknown(number, request, calledAt));
             think();
+        }
+
+        /** The request stays out of the history, so the check fails if it has any effect. */
+        void refuse() {
+            if (!over) {
+                over = true;
+                think();
+            }
         }
 
         private void learn(Response.Result result) {

@@ -7,6 +7,7 @@ import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.peers.SnapshotSink;
+import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -89,6 +90,7 @@ final class SimMember implements SimNetwork.Host {
     private boolean everRan;
     private boolean removed;
     private int lives;
+    private int quotaRefusals;
 
     SimMember(
             SimScheduler scheduler,
@@ -124,6 +126,10 @@ final class SimMember implements SimNetwork.Host {
 
     PowerCutDisk disk() {
         return disk;
+    }
+
+    int quotaRefusals() {
+        return quotaRefusals;
     }
 
     boolean isRemoved() {
@@ -430,6 +436,9 @@ final class SimMember implements SimNetwork.Host {
             return (index, term) -> {
                 if (disk.exchanges() == exchangesSeen) {
                     digest = digest * 31 + lessor.size() * 7L + core.authRevision();
+                    for (QuotaUsage usage : store.quotas().list()) {
+                        digest = digest * 31 + usage.toByteString().hashCode();
+                    }
                 } else {
                     exchangesSeen = disk.exchanges();
                     digest = invariants.digestAt(index);
@@ -557,7 +566,7 @@ final class SimMember implements SimNetwork.Host {
 
         /** Proposes on behalf of a user, like the services do. */
         void propose(InternalRaftRequest.Builder request, String user, Completion<MessageLite> completion) {
-            core.propose(request, user, completion);
+            core.propose(request, user, completion, () -> quotaRefusals++);
         }
 
         /** The members that have raised a NOSPACE alarm. */

@@ -1,7 +1,11 @@
 package dev.cairn.sim;
 
 import dev.cairn.mvcc.KvException;
+import dev.cairn.proto.cairnpb.PrefixUsage;
+import dev.cairn.proto.cairnpb.QuotaUsage;
+import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.raft.RaftRole;
+import dev.cairn.server.accounting.UsageReport;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.membership.Cluster;
@@ -227,6 +231,7 @@ final class Simulation {
             int usersChecked,
             int refusals,
             int alarms,
+            int quotaRefusals,
             long digest) {}
 
     /** @throws AssertionError if any check fails */
@@ -279,6 +284,7 @@ final class Simulation {
                 administrator.enabled(),
                 administrator.refusals(),
                 administrator.lifted(),
+                members.values().stream().mapToInt(SimMember::quotaRefusals).sum(),
                 scheduler.digest());
     }
 
@@ -385,7 +391,8 @@ final class Simulation {
                     || !process.raftStatus()
                             .configuration()
                             .equals(leading.raftStatus().configuration())
-                    || hash(process) != hash(leading)) {
+                    || hash(process) != hash(leading)
+                    || !space(process).equals(space(leading))) {
                 throw new AssertionError(
                         "agreement: " + members.get(id) + " is at " + process.apply.appliedIndex() + " "
                                 + process.raftStatus().configuration() + ", the leader " + leader + " at "
@@ -400,6 +407,22 @@ final class Simulation {
         scheduler.runUntil(scheduler.now() + 5 * SECOND);
         if (left[0] > 0) {
             throw new AssertionError("liveness: " + left[0] + " members do not answer reads");
+        }
+    }
+
+    /** The space of all keys, after a check that the counters of the quotas equal this recount. */
+    private static PrefixUsage space(SimMember.Process process) {
+        try {
+            PrefixUsage total = UsageReport.of(process.store, UsageRequest.getDefaultInstance(), () -> false)
+                    .getTotal();
+            for (QuotaUsage usage : process.store.quotas().list()) {
+                if (usage.getKeys() != total.getKeys() || usage.getBytes() != total.getBytes()) {
+                    throw new AssertionError("quotas: " + process.member() + " has " + usage + ", but counts " + total);
+                }
+            }
+            return total.toBuilder().clearWrites().clearReads().build();
+        } catch (KvException e) {
+            throw new AssertionError(e);
         }
     }
 

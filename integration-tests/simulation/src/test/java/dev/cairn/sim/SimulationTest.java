@@ -54,6 +54,7 @@ class SimulationTest {
         assertThat(outcomes).anyMatch(outcome -> outcome.compactions() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.refusals() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.alarms() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.quotaRefusals() > 0);
         assertThat(outcomes).allMatch(outcome -> outcome.told() > 0);
     }
 

@@ -57,6 +57,7 @@ class ReflectionTest {
                                 "etcdserverpb.Cluster",
                                 "etcdserverpb.Maintenance",
                                 "etcdserverpb.Auth",
+                                "cairnpb.Admin",
                                 "v3lockpb.Lock",
                                 "v3electionpb.Election",
                                 "grpc.health.v1.Health",

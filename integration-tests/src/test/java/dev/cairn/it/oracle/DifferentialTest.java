@@ -219,8 +219,12 @@ class DifferentialTest {
         try (ServerProcess left = ServerProcess.start(ours, directory.resolve("ours"));
                 ServerProcess right = ServerProcess.start(real, directory.resolve("real"));
                 DifferentialRun run = new DifferentialRun(seed, attach, replay, left, right, fault)) {
-            try {
-                run.run(calls);
+            try (AccountingCheck accounting = new AccountingCheck(left, right)) {
+                if (ours.equals(real) || seed % 2 == 0) {
+                    run.run(calls);
+                } else {
+                    accounting.around(() -> run.run(calls));
+                }
             } catch (AssertionError e) {
                 throw new AssertionError(e.getMessage() + "\n" + left.logTail(), e.getCause());
             }

@@ -181,4 +181,12 @@ public final class Command {
         all.addAll(List.of(arguments));
         return all;
     }
+
+    /** Runs our {@code etcdutl}. */
+    public static Result etcdutl(String... arguments) {
+        List<String> command = new ArrayList<>(
+                List.of(Programs.ours().resolveSibling("etcdutl").toString()));
+        command.addAll(List.of(arguments));
+        return run(command, Duration.ofMinutes(1));
+    }
 }

@@ -30,7 +30,7 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
     /** The maximum length of a tag and a length. */
     private static final int PREFIX_BYTES_MAX = 2 * 10;
 
-    private final MessageLite type;
+    private final MessageLite outline;
     private final long revision;
     private final List<Part> parts;
     private final long bytes;
@@ -42,8 +42,8 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
     private int part;
     private int offset;
 
-    private DeferredAnswer(MessageLite type, long revision, Composer composer) {
-        this.type = type;
+    private DeferredAnswer(MessageLite outline, long revision, Composer composer) {
+        this.outline = outline;
         this.revision = revision;
         this.parts = composer.finish();
         this.bytes = composer.bytes;
@@ -61,8 +61,12 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
         }
         Composer composer = new Composer(deferred);
         composer.add(response.toBuilder().clearHeader().build());
-        return new DeferredAnswer(
-                TxnResponse.getDefaultInstance(), response.getHeader().getRevision(), composer);
+        return new DeferredAnswer(response, response.getHeader().getRevision(), composer);
+    }
+
+    /** The response without the deferred key-values. */
+    public MessageLite outline() {
+        return outline;
     }
 
     /** As above, for a deletion. */
@@ -74,8 +78,7 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
         Composer composer = new Composer(deferred);
         composer.add(response.toBuilder().clearHeader().build().toByteString());
         composer.add(previous);
-        return new DeferredAnswer(
-                DeleteRangeResponse.getDefaultInstance(), response.getHeader().getRevision(), composer);
+        return new DeferredAnswer(response, response.getHeader().getRevision(), composer);
     }
 
     /**
@@ -248,17 +251,17 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
 
     @Override
     public MessageLite getDefaultInstanceForType() {
-        return type;
+        return outline.getDefaultInstanceForType();
     }
 
     @Override
     public Parser<? extends MessageLite> getParserForType() {
-        return type.getParserForType();
+        return outline.getParserForType();
     }
 
     @Override
     public Builder newBuilderForType() {
-        return type.newBuilderForType();
+        return outline.newBuilderForType();
     }
 
     /** Reads the whole response. */

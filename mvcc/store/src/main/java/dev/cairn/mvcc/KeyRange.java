@@ -30,6 +30,28 @@ public record KeyRange(ByteString start, @Nullable ByteString end) {
         return new KeyRange(key, rangeEnd.equals(FIRST_KEY) ? null : rangeEnd);
     }
 
+    /** All keys that begin with the prefix. */
+    public static KeyRange ofPrefix(ByteString prefix) {
+        for (int last = prefix.size() - 1; last >= 0; last--) {
+            if (prefix.byteAt(last) != (byte) 0xff) {
+                byte[] end = prefix.substring(0, last + 1).toByteArray();
+                end[last]++;
+                return new KeyRange(prefix, UnsafeByteOperations.unsafeWrap(end));
+            }
+        }
+        return new KeyRange(prefix.isEmpty() ? FIRST_KEY : prefix, null);
+    }
+
+    /** The keys that are in both ranges. */
+    public KeyRange intersect(KeyRange other) {
+        return new KeyRange(compare(start, other.start) >= 0 ? start : other.start, least(end, other.end));
+    }
+
+    /** The end as a request specifies it. */
+    public ByteString rangeEnd() {
+        return end == null ? FIRST_KEY : end;
+    }
+
     /** The range that contains exactly one key. */
     public static KeyRange single(ByteString key) {
         // Not concatenated: that would create a rope, which is slow to compare.

@@ -46,6 +46,18 @@ final class KeyValues {
         writeLong(out, KeyValue.LEASE_FIELD_NUMBER, lease);
     }
 
+    /** The length of the value of a key-value with this encoded length. */
+    static int valueBytes(int encodedBytes, ByteString key, long create, long mod, long version, long lease) {
+        int withLength = encodedBytes
+                - size(key, create, mod, version, ByteString.EMPTY, lease)
+                - CodedOutputStream.computeTagSize(KeyValue.VALUE_FIELD_NUMBER);
+        int value = Math.max(0, withLength - 1);
+        while (value > 0 && value + CodedOutputStream.computeUInt32SizeNoTag(value) > withLength) {
+            value--;
+        }
+        return value;
+    }
+
     /** A tombstone as it is stored: only the key. */
     static ByteString tombstone(ByteString key) {
         return encode(key, 0, 0, 0, ByteString.EMPTY, 0);

@@ -15,13 +15,19 @@ public final class KvException extends Exception {
         LEASE_NOT_FOUND,
         /** See {@link AnswerMemory}. */
         ANSWER_TOO_LARGE,
+        /** See {@link PrefixQuotas}. The message names the prefix and the limit. */
+        QUOTA_EXCEEDED,
     }
 
     private final Reason reason;
 
     public KvException(Reason reason) {
+        this(reason, reason.name());
+    }
+
+    KvException(Reason reason, String message) {
         // No stack trace, because this is an expected outcome and not a fault.
-        super(reason.name(), null, false, false);
+        super(message, null, false, false);
         this.reason = reason;
     }
 

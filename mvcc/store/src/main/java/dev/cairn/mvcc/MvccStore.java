@@ -4,6 +4,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendFigures;
+import dev.cairn.proto.cairnpb.BrowseRequest;
+import dev.cairn.proto.cairnpb.HistoryResponse;
+import dev.cairn.proto.cairnpb.KeysResponse;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.cairnpb.QuotaUsage;
+import dev.cairn.proto.cairnpb.SearchRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -77,6 +83,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         this.appliedAtOpen = recovered.applied();
         this.retentionFactory = new AnswerRetention.Factory(state, pins, AnswerMemory.ofProcess());
         this.appliedIndex = recovered.applied().index();
+        state.quotas.restore(tables);
     }
 
     /**
@@ -196,6 +203,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public RangeResult range(RangeRequest request) throws KvException {
         meter.onRange();
+        state.reads.record(request.getKey());
         RangeQuery query = new RangeQuery(request);
         return atRevision(request.getRevision(), (view, main, current) -> query.evaluate(view, main, current));
     }
@@ -209,6 +217,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public RangeResult range(RangeRequest request, long keptBytesMax) throws KvException {
         meter.onRange();
+        state.reads.record(request.getKey());
         RangeQuery query = new RangeQuery(request);
         return atRevision(
                 request.getRevision(),
@@ -230,6 +239,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public RangeReader rangeStream(RangeRequest request, long keptBytesMax) throws KvException {
         meter.onRange();
+        state.reads.record(request.getKey());
         return atRevision(
                 request.getRevision(),
                 (view, main, current) ->
@@ -262,6 +272,55 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
                         retention -> DeferredAnswer.of(
                                 TxnEvaluator.read(request, state, meter, leases, view, current, retention),
                                 retention.owners())));
+    }
+
+    /** One page of the keys and folders directly below a prefix. */
+    public KeysResponse browse(BrowseRequest request) throws KvException {
+        return atRevision(0, (view, main, current) -> new KeyExplorer(view, main).browse(request));
+    }
+
+    /** One page of the keys that contain a text. It may be empty although there are more. */
+    public KeysResponse search(SearchRequest request) throws KvException {
+        return atRevision(0, (view, main, current) -> new KeyExplorer(view, main).search(request));
+    }
+
+    /** The newest versions of a key, which may be deleted, without their values. */
+    public HistoryResponse versionsOf(ByteString key) throws KvException {
+        return atRevision(0, (view, main, current) -> new KeyExplorer(view, main).history(key, state.compacted()));
+    }
+
+    /**
+     * Runs a {@link SpaceScan} at the current revision, and returns that revision. Flushes first.
+     *
+     * @throws KvException COMPACTED if a compaction came in between
+     */
+    public long scanSpace(KeyRange range, SpaceScan.Visitor visitor) throws KvException {
+        SpaceScan scan = new SpaceScan(state, range, visitor);
+        flusher.flush();
+        return scan.run();
+    }
+
+    /** The keys that were put or deleted lately. */
+    public KeySampler sampledWrites() {
+        return state.writes;
+    }
+
+    /** The first keys of the ranges that were read lately. */
+    public KeySampler sampledReads() {
+        return state.reads;
+    }
+
+    public PrefixQuotas quotas() {
+        return state.quotas;
+    }
+
+    /**
+     * Sets or deletes the quota of a prefix. Apply loop only.
+     *
+     * @throws KvException QUOTA_EXCEEDED if there would be too many
+     */
+    public QuotaUsage setQuota(PrefixQuota quota) throws KvException {
+        return state.quotas.set(quota, this);
     }
 
     /** A read on a view that holds every revision up to {@code current} and is readable at {@code main}. */
@@ -324,7 +383,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /**
      * Writes a new version of a key.
      *
-     * @throws KvException LEASE_NOT_FOUND, or KEY_NOT_FOUND for {@code ignore_value} and {@code ignore_lease}
+     * @throws KvException LEASE_NOT_FOUND, QUOTA_EXCEEDED, or KEY_NOT_FOUND for {@code ignore_value} and
+     *     {@code ignore_lease}
      */
     public PutResponse put(PutRequest request) throws KvException {
         return put(request, AnswerRetention.NONE);
@@ -341,6 +401,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
             // If both checks fail, the lease error is returned, as in etcd.
             TxnEvaluator.checkLease(request, leases);
             TxnEvaluator.checkKept(request, scope.view());
+            QuotaCheck.ofPut(state.quotas, scope.view(), request);
             if (TxnEvaluator.meterPut(meter, request) > 1) {
                 meter.onTxn();
             }
@@ -647,6 +708,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         Backend before = flusher.replace(newer.take(state.failure()), newer.recovered(), pins);
         appliedIndex = index;
         walk = LeaseKeyScan.none(state);
+        state.quotas.restore(tables);
         return before::close;
     }
 

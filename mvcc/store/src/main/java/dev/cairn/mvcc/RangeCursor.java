@@ -251,6 +251,11 @@ final class RangeCursor implements AutoCloseable {
         return noted != 0 ? noted : view.storedKeyValueBytes(revision(), id());
     }
 
+    /** The length of the value, given the current {@link #key}. */
+    int valueBytes(ByteString key) {
+        return KeyValues.valueBytes(keyValueBytes(), key, create(), mod(), versionNumber(), lease());
+    }
+
     /** Needed for superseded versions, since their {@code idx} entry describes a newer version. */
     private KeyValueFields fields() {
         if (fields == null) {

@@ -184,6 +184,15 @@ final class ReadView implements AutoCloseable {
         return recent != null ? recent.keyValue().size() : storedKeyValueBytes(revision, keyId);
     }
 
+    /** The length of the value of a version that is visible in this view and is not a tombstone. */
+    int valueBytes(ByteString key, KeyState version) {
+        int encoded = version.keyValueBytes() != 0
+                ? version.keyValueBytes()
+                : keyValueBytes(version.revision(), version.id());
+        return KeyValues.valueBytes(
+                encoded, key, version.create(), version.revision().main(), version.version(), version.lease());
+    }
+
     private ByteBuffer recordOf(Revision revision, Revision keyId) {
         ByteBuffer record = chained(revision, keyId);
         if (RevisionRecord.isTombstone(record)) {
@@ -193,7 +202,7 @@ final class ReadView implements AutoCloseable {
     }
 
     /** The record of a version that a key or a newer version refers to. */
-    private ByteBuffer chained(Revision revision, Revision keyId) {
+    ByteBuffer chained(Revision revision, Revision keyId) {
         ByteBuffer record = record(revision);
         if (record == null) {
             throw failure.damaged("a key refers to revision " + revision + ", which is missing");

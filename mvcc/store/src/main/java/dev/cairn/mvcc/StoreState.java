@@ -20,6 +20,10 @@ final class StoreState {
     /** The parts from which a view is created. */
     private record Base(BufferedIndex backend, Overlay overlay, KeyCounts counts) {}
 
+    final PrefixQuotas quotas = new PrefixQuotas(this);
+    final KeySampler writes = new KeySampler();
+    final KeySampler reads = new KeySampler();
+
     private final StoreFailure failure;
     private final RevisionReader revisions;
 

@@ -107,6 +107,7 @@ final class TxnEvaluator {
             }
         }
         if (scope != null) {
+            QuotaCheck.ofOperations(state.quotas, view(), taken);
             // etcd evaluates compares and operations in separate backend transactions, so they are counted separately.
             meterTxn();
         }
@@ -274,6 +275,7 @@ final class TxnEvaluator {
         if (!retention.isRead()) {
             return RangeResponse.getDefaultInstance();
         }
+        state.reads.record(request.getKey());
         long main = request.getRevision() > 0 ? request.getRevision() : revision();
         try {
             RangeResult result = new RangeQuery(request).evaluate(view(), main, revision(), retention);

@@ -91,6 +91,7 @@ final class WriteScope implements AutoCloseable {
         ByteString keyValue = KeyValues.encode(key, create, revision.main(), version, value, lease);
         KeyState created = new KeyState(
                 predecessor.id(), revision, predecessor.nextStep(), false, create, version, lease, keyValue.size());
+        state.quotas.written(view, key, old, value);
         add(key, created, predecessor, keyValue);
         if (!lives) {
             keys++;
@@ -190,6 +191,7 @@ final class WriteScope implements AutoCloseable {
         Revision revision = nextRevision();
         Predecessor predecessor = predecessor(old, revision);
         KeyState deleted = KeyState.tombstone(predecessor.id(), revision, predecessor.nextStep());
+        state.quotas.written(view, key, old, null);
         add(key, deleted, predecessor, KeyValues.tombstone(key));
         keys--;
         scan.keyDeleted(key);
@@ -231,6 +233,7 @@ final class WriteScope implements AutoCloseable {
         Version version = new Version(
                 key, created, keyValue, predecessor.revision(), predecessor.tombstone(), active.newest(key));
         active.add(version);
+        state.writes.record(key);
         changes++;
         if (!partlyFlushed) {
             events.add(version.event());

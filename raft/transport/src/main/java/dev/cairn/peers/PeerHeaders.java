@@ -12,6 +12,9 @@ final class PeerHeaders {
     static final String CLUSTER_ID = "X-Etcd-Cluster-ID";
     static final String PEER_URLS = "X-PeerURLs";
 
+    /** Sent by members that enforce the quotas of prefixes. etcd ignores it. */
+    static final String QUOTAS = "X-Cairn-Quotas";
+
     static final String INCOMPATIBLE_VERSION = "incompatible version";
     static final String CLUSTER_ID_MISMATCH = "cluster ID mismatch";
 
@@ -24,6 +27,7 @@ final class PeerHeaders {
     static void introduce(HttpHeaders headers, PeerConfig config) {
         headers.set(FROM, Long.toHexString(config.localId()));
         headers.set(VERSION, config.version());
+        headers.set(QUOTAS, "1");
         headers.set(MIN_CLUSTER_VERSION, config.minClusterVersion());
         headers.set(CLUSTER_ID, Long.toHexString(config.clusterId()));
         if (!config.localUrls().isEmpty()) {

@@ -18,6 +18,9 @@ public interface RaftHost {
      */
     boolean process(Message message);
 
+    /** A member of this cluster has begun a request, and has said whether it enforces the quotas of prefixes. */
+    default void reportQuotaSupport(long id, boolean supported) {}
+
     /** Whether a member was permanently removed from the cluster. */
     boolean isRemoved(long id);
 

@@ -186,6 +186,8 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             refuse(ctx, path, 412, incompatible);
             return;
         }
+        host.reportQuotaSupport(
+                PeerHeaders.memberId(headers.get(PeerHeaders.FROM)), headers.contains(PeerHeaders.QUOTAS));
         if (!post) {
             stream(ctx, path, headers);
             return;

@@ -5,6 +5,7 @@ import dev.cairn.server.api.StartException;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.GoSyntax;
 import dev.cairn.server.logging.StartConfigurator;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
@@ -19,16 +20,19 @@ import picocli.CommandLine.Option;
 /** The {@code etcdutl} command. Exits with 0, or prints a line to standard error and exits with another status. */
 @Command(
         name = "etcdutl",
-        description = "Administers the files of a stopped Cairn member.",
+        description = "Administers the files of a stopped Cairn member, and the prefixes of a running cluster.",
         mixinStandardHelpOptions = true,
         versionProvider = Main.Version.class,
         subcommands = {
+            AuditCommand.class,
             CheckCommand.class,
             DefragCommand.class,
             DumpCommand.class,
             ExportCommand.class,
             HashKvCommand.class,
+            QuotaCommand.class,
             SnapshotCommand.class,
+            TopCommand.class,
             CommandLine.HelpCommand.class,
             Main.VersionCommand.class
         },
@@ -95,6 +99,9 @@ public final class Main {
 
     /** The text for an error line: the message of an expected failure, or the exception's class and message. */
     static String reason(Exception failure) {
+        if (failure instanceof StatusRuntimeException refused) {
+            return ClusterConnection.reason(refused.getStatus());
+        }
         if (failure instanceof NoSuchFileException missing) {
             return missing.getFile() + ": no such file or directory";
         }

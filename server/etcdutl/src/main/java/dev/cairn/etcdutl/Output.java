@@ -19,4 +19,12 @@ enum Output {
                 .findFirst()
                 .orElseThrow(() -> new CommandException("unsupported output format", CommandException.BAD_FEATURE));
     }
+
+    /** For commands that print either JSON or text. */
+    boolean choosesJson() throws CommandException {
+        if (this == FIELDS) {
+            throw new CommandException("fields not supported as output format", CommandException.BAD_FEATURE);
+        }
+        return this == JSON;
+    }
 }

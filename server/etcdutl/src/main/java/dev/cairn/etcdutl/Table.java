@@ -5,22 +5,31 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Prints one row with its column titles, in the frame of etcd's tools. Stateless. */
+/** Prints rows with their column titles, in the frame of etcd's tools. Stateless. */
 final class Table {
     private Table() {}
 
     static void print(PrintWriter out, List<String> titles, List<String> row) {
+        print(out, titles, List.of(row), 0);
+    }
+
+    /** @param textColumns how many of the first columns are aligned left */
+    static void print(PrintWriter out, List<String> titles, List<List<String>> rows, int textColumns) {
         int[] widths = IntStream.range(0, titles.size())
-                .map(i -> Math.max(titles.get(i).length(), row.get(i).length()))
+                .map(i -> rows.stream()
+                        .mapToInt(row -> row.get(i).length())
+                        .reduce(titles.get(i).length(), Math::max))
                 .toArray();
         out.println(line(widths, "┌", "┬", "┐"));
         out.println(IntStream.range(0, widths.length)
                 .mapToObj(i -> centred(titles.get(i), widths[i]))
                 .collect(Collectors.joining(" │ ", "│ ", " │")));
         out.println(line(widths, "├", "┼", "┤"));
-        out.println(IntStream.range(0, widths.length)
-                .mapToObj(i -> " ".repeat(widths[i] - row.get(i).length()) + row.get(i))
-                .collect(Collectors.joining(" │ ", "│ ", " │")));
+        for (List<String> row : rows) {
+            out.println(IntStream.range(0, widths.length)
+                    .mapToObj(i -> String.format("%" + (i < textColumns ? "-" : "") + widths[i] + "s", row.get(i)))
+                    .collect(Collectors.joining(" │ ", "│ ", " │")));
+        }
         out.println(line(widths, "└", "┴", "┘"));
     }
 

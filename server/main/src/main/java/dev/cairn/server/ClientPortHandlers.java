@@ -7,7 +7,9 @@ import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.certificate.PeerCertificate;
+import dev.cairn.server.config.ConsoleMode;
 import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.console.ConsolePages;
 import dev.cairn.server.gateway.Gateway;
 import dev.cairn.server.http.HealthPages;
 import dev.cairn.server.http.HealthSource;
@@ -68,11 +70,16 @@ final class ClientPortHandlers {
         if (config.enableGrpcGateway()) {
             addGateway(pages, services, calls);
         }
+        if (config.console() != ConsoleMode.OFF) {
+            pages.under(
+                    ConsolePages.PREFIX,
+                    new ConsolePages(config, new Gateway(services, calls, ClientPort.messageBytesMax(config), true)));
+        }
         V2Api old = server.oldApi();
         if (old != null) {
             old.addTo(pages);
         }
-        return new ClientPort.Content(services, List.of(), calls, pages, pages(Router.plain()));
+        return new ClientPort.Content(services, List.of(), calls, server.audited(pages), pages(Router.plain()));
     }
 
     private void addGateway(Router router, List<ServerServiceDefinition> services, GrpcMetrics calls) {

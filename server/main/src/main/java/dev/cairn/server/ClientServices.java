@@ -13,6 +13,7 @@ import dev.cairn.server.membership.Promotion;
 import dev.cairn.server.membership.Reconfiguration;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.peer.MemberPromotion;
+import dev.cairn.server.rpc.AuditInterceptor;
 import dev.cairn.server.rpc.AuthGuard;
 import dev.cairn.server.rpc.CallMeter;
 import dev.cairn.server.rpc.Caller;
@@ -43,6 +44,7 @@ final class ClientServices {
     ClientServices(
             ServerConfig config,
             MemberCore core,
+            Insight insight,
             PeerLinks peers,
             Metrics metrics,
             MetricsBinder instruments,
@@ -64,11 +66,13 @@ final class ClientServices {
                 new Caller.Interceptor(),
                 new ClientMetadata(core.status, leaderWatch, metrics.server.clientRequestsTotal),
                 new CallMeter(metrics.server, config.warningUnaryRequestDuration(), config.warningApplyDuration()),
-                new LearnerInterceptor(core.status));
+                new LearnerInterceptor(core.status),
+                new AuditInterceptor(insight.audit, access));
         all = List.of(
                 intercepted(kv),
                 intercepted(watch),
                 intercepted(lease),
+                intercepted(guarded(insight.service.bindService())),
                 intercepted(guarded(core.authentication
                         .service(core.reads, core.headers, tracing::traced)
                         .bindService())),

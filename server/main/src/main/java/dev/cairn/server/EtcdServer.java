@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import dev.cairn.auth.AuthSnapshot;
+import dev.cairn.files.FileFailures;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.server.access.RootProposer;
@@ -10,10 +11,12 @@ import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.StartException;
 import dev.cairn.server.apply.Alarms;
+import dev.cairn.server.audit.AuditLog;
 import dev.cairn.server.backup.schedule.ScheduledBackups;
 import dev.cairn.server.bootstrap.Bootstrap;
 import dev.cairn.server.bootstrap.BootstrapServices;
 import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.install.IncomingSnapshots;
 import dev.cairn.server.loop.LoopThreads;
 import dev.cairn.server.loop.Proposals;
@@ -28,6 +31,7 @@ import dev.cairn.server.membership.RaftGroup;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.names.SystemNames;
 import dev.cairn.server.net.EventLoops;
+import dev.cairn.server.peer.PeerReports;
 import dev.cairn.server.peer.SnapshotExchange;
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.DutyThread;
@@ -36,11 +40,13 @@ import dev.cairn.server.tls.PeerTls;
 import dev.cairn.server.tracing.Tracing;
 import dev.cairn.server.v2.SystemClocks;
 import dev.cairn.server.v2.admin.AdminPages;
+import dev.cairn.server.v2.admin.AuditedPages;
 import dev.cairn.server.v2.admin.StoreCounters;
 import dev.cairn.server.version.VersionMonitor;
 import dev.cairn.threads.ThreadOwner;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -79,6 +85,7 @@ public final class EtcdServer implements AutoCloseable {
     private final Bootstrap.Result boot;
     private final MemberCore core;
     private final ClientServices services;
+    private final Insight insight;
     private final @Nullable V2Api oldApi;
     private final MetricsBinder instruments;
     private final Housekeeping housekeeping;
@@ -139,6 +146,7 @@ public final class EtcdServer implements AutoCloseable {
                 segments,
                 new BootstrapServices(peers.queries(), new SystemNames(), network, peerTls::expectName));
 
+        AuditLog audit = openAudit(config, metrics, threads, boot);
         tracing = Tracing.of(config);
 
         // Connect the parts with each other.
@@ -151,7 +159,9 @@ public final class EtcdServer implements AutoCloseable {
                 metrics.server,
                 new InProcess(network),
                 System.currentTimeMillis());
-        services = new ClientServices(config, core, peers, metrics, instruments, tracing, readers, slow, backups);
+        insight = new Insight(config, core, peers, metrics, audit, threads);
+        services =
+                new ClientServices(config, core, insight, peers, metrics, instruments, tracing, readers, slow, backups);
         oldApi = config.enableV2() ? oldApi(config, metrics, tracing) : null;
         housekeeping = new Housekeeping(
                 config,
@@ -184,9 +194,21 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
+    /** Comes after the data directory, whose lock a previous process may still hold together with the audit's. */
+    private static AuditLog openAudit(ServerConfig config, Metrics metrics, ThreadOwner threads, Bootstrap.Result boot)
+            throws StartException {
+        try {
+            return new AuditLog(config.audit(), metrics.own, threads.newPool("etcd-audit", 1));
+        } catch (IOException e) {
+            closeFiles(boot);
+            throw new StartException("cannot open --audit-log: " + FileFailures.text(e), e);
+        }
+    }
+
     private void show(QueueMetrics queueMetrics, EventLoops network) {
         core.show(queueMetrics);
         peers.show(queueMetrics);
+        insight.show(queueMetrics);
         housekeeping.show(queueMetrics);
         network.pools().forEach(queueMetrics::follow);
         queueMetrics.follow("etcd-segment", segments);
@@ -215,6 +237,7 @@ public final class EtcdServer implements AutoCloseable {
         duties.add(PeriodicDuties.every(HOUSEKEEPING_NANOS, now, services.renewals()::doWork));
         duties.add(PeriodicDuties.onlyEvery(
                 TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), now, services.leaderWatch()::look));
+        duties.addAll(insight.duties(now));
         if (oldApi != null) {
             duties.add(PeriodicDuties.onlyEvery(SWEEPING_NANOS, now, oldApi::sweep));
         }
@@ -366,6 +389,17 @@ public final class EtcdServer implements AutoCloseable {
         return peers.newHandler();
     }
 
+    PeerReports reports() {
+        return insight.reports;
+    }
+
+    /** Adds the audit of the v2 API to the pages of the client port. */
+    HttpHandler audited(HttpHandler pages) {
+        return oldApi != null && insight.audit.isEnabled()
+                ? new AuditedPages(pages, core.authentication.forV2().requesters(), insight.audit)
+                : pages;
+    }
+
     /** Creates spans for calls. */
     Tracing tracing() {
         return tracing;
@@ -463,13 +497,17 @@ public final class EtcdServer implements AutoCloseable {
         storeWork.shutdown();
         profiler.shutdownNow();
         tracing.close();
+        insight.close();
         core.incoming.close();
         core.authentication.close();
 
         flushThread.stop();
-        core.store.close();
-
         segments.shutdown();
+        closeFiles(boot);
+    }
+
+    private static void closeFiles(Bootstrap.Result boot) {
+        boot.store().close();
         try {
             boot.wal().close();
             boot.directory().close();
@@ -557,12 +595,18 @@ public final class EtcdServer implements AutoCloseable {
 
         @Override
         public Peers connect(Cluster cluster, RaftInbox inbox, SnapshotExchange snapshots) {
-            return peers.connect(cluster, inbox, snapshots);
+            return peers.connect(
+                    cluster, inbox, snapshots, () -> !boot.store().quotas().isEmpty());
         }
 
         @Override
         public VersionMonitor.MemberVersions versions() {
             return peers.versions(boot.identity().memberId());
+        }
+
+        @Override
+        public void leaseExpired(long lease, long revision) {
+            insight.leaseExpired(lease, revision);
         }
 
         @Override

@@ -200,7 +200,10 @@ final class MemberCore {
                         () -> status.leader() == memberId,
                         environment::wakeHouse,
                         clock,
-                        metrics.leaseExpiredTotal::increment),
+                        lease -> {
+                            metrics.leaseExpiredTotal.increment();
+                            environment.leaseExpired(lease, store.currentRevision());
+                        }),
                 instruments,
                 now);
         lessor.useSkippedTime(environment::skippedNanos);

@@ -39,6 +39,9 @@ public interface MemberEnvironment {
         return 0;
     }
 
+    /** This member has revoked an expired lease, which left the store at this revision. Apply loop. */
+    default void leaseExpired(long lease, long revision) {}
+
     /** Creates the pools of the core. */
     ThreadOwner threads();
 

@@ -22,12 +22,14 @@ import dev.cairn.server.peer.PeerConnections;
 import dev.cairn.server.peer.PeerMeter;
 import dev.cairn.server.peer.PeerQueries;
 import dev.cairn.server.peer.PeerVersions;
+import dev.cairn.server.peer.QuotaFence;
 import dev.cairn.server.peer.SnapshotExchange;
 import dev.cairn.server.tls.PeerTls;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,7 +110,8 @@ final class PeerLinks implements AutoCloseable {
     }
 
     /** Creates the connections of this member, once its identity is known. Does not connect yet. */
-    MemberEnvironment.Peers connect(Cluster cluster, RaftInbox inbox, SnapshotExchange snapshots) {
+    MemberEnvironment.Peers connect(
+            Cluster cluster, RaftInbox inbox, SnapshotExchange snapshots, BooleanSupplier hasQuotas) {
         long self = cluster.identity().memberId();
         PeerConfig standard = PeerConfig.of(
                 self,
@@ -125,6 +128,7 @@ final class PeerLinks implements AutoCloseable {
                 snapshots,
                 new PeerMeter(metrics.network, metrics.disk.backendSnapshotDurationSeconds, self),
                 traffic,
+                new QuotaFence(cluster, hasQuotas),
                 onRemoved);
         HeartbeatWatch heartbeats =
                 new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal);

@@ -4,6 +4,7 @@ import dev.cairn.server.api.EtcdVersion;
 import dev.cairn.server.corruption.OwnHashes;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.Pages;
+import dev.cairn.server.http.Router;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.peer.LeaseForwarding;
 import dev.cairn.server.peer.PeerPages;
@@ -23,7 +24,9 @@ final class PeerPortHandlers {
                 server.slow());
         LeaseForwarding leases =
                 new LeaseForwarding(server.lessor(), server.reads(), server.proposals(), server.requestLimit());
-        return pages.router(leases, () -> versions(cluster));
+        Router router = pages.router(leases, () -> versions(cluster));
+        server.reports().addTo(router);
+        return router;
     }
 
     /** The versions that both ports report. */

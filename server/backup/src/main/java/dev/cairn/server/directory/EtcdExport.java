@@ -69,6 +69,10 @@ public final class EtcdExport {
             // Completes any recovery that is due after a crash, as a start does.
             try (MvccStore store = new StoreRecovery(directory.wal(), snap, lmdb, path -> StoreOptions.lmdb(path, 0))
                     .open(StoreOptions.lmdb(lmdb, 0), start)) {
+                if (!store.quotas().isEmpty()) {
+                    throw new StartException("the cluster has prefix quotas, which etcd cannot enforce;"
+                            + " remove them with 'etcdutl quota delete' first");
+                }
                 // Files with this prefix are removed at the next start.
                 Path temporary = snap.resolve("tmp-hand-back");
                 applied = DatabaseExport.write(store, temporary, progress);

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the certificate that the peer of a TLS connection has presented. Stateless. */
 public final class PeerCertificate {
     private static final String COMMON_NAME = "dev.cairn.common-name";
+    private static final String SUBJECT = "dev.cairn.subject";
 
     private PeerCertificate() {}
 
@@ -36,6 +37,18 @@ public final class PeerCertificate {
         }
         session.putValue(COMMON_NAME, name);
         return name;
+    }
+
+    /** The subject of the verified certificate; empty without one. Looked up once per session. */
+    public static String subject(SSLSession session) {
+        if (session.getValue(SUBJECT) instanceof String known) {
+            return known;
+        }
+        X509Certificate certificate = of(session);
+        String subject =
+                certificate == null ? "" : certificate.getSubjectX500Principal().getName();
+        session.putValue(SUBJECT, subject);
+        return subject;
     }
 
     /** The verified certificate of the peer, or null. */

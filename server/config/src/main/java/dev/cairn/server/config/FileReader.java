@@ -120,6 +120,10 @@ final class FileReader {
                 if (value instanceof String text) {
                     return parse(option, text);
                 }
+                if (option == Options.CONSOLE && value.equals(false)) {
+                    // YAML reads an unquoted "off" as false.
+                    return "off";
+                }
                 if (value instanceof Integer || value instanceof Long || value instanceof BigInteger) {
                     // An unquoted value that looks like a number is accepted as text; etcd refuses it.
                     return parse(option, value.toString());

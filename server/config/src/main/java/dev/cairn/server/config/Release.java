@@ -20,8 +20,13 @@ public final class Release {
 
     /** The version of this build, in the field where etcd has its commit. */
     public static String gitSha() {
+        return "Not provided (" + ownVersion() + ")";
+    }
+
+    /** The name and the version of this build. */
+    public static String ownVersion() {
         String version = Release.class.getPackage().getImplementationVersion();
-        return version == null ? "Not provided (Cairn)" : "Not provided (Cairn " + version + ")";
+        return version == null ? "Cairn" : "Cairn " + version;
     }
 
     /** The Java version, in the field where etcd has its Go version. */

@@ -543,6 +543,30 @@ public final class ServerConfig {
 
     // Observation
 
+    public ConsoleMode console() {
+        try {
+            return ConsoleMode.parse(values.get(Options.CONSOLE));
+        } catch (ConfigException e) {
+            throw new IllegalStateException("the console was not checked", e);
+        }
+    }
+
+    public AuditSettings audit() {
+        try {
+            return AuditSettings.of(values);
+        } catch (ConfigException e) {
+            throw new IllegalStateException("the audit was not checked", e);
+        }
+    }
+
+    /** The prefixes that have metrics. They may contain {@code %XX}. */
+    public List<String> accountingPrefixes() {
+        return values.get(Options.ACCOUNTING_PREFIXES).stream()
+                .map(String::strip)
+                .filter(prefix -> !prefix.isEmpty())
+                .toList();
+    }
+
     /** True for {@code --metrics extensive}: latencies of gRPC calls are recorded too. */
     public boolean extensiveMetrics() {
         return values.get(Options.METRICS).equals("extensive");

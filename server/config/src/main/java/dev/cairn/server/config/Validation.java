@@ -69,6 +69,8 @@ final class Validation {
         compaction(values);
         features(values);
         backups(values, notices);
+        ConsoleMode.parse(values.get(Options.CONSOLE));
+        AuditSettings.of(values);
         oldDiscovery(values, notices);
         if (values.get(Options.NAME).equals(Options.NAME.defaultValue())) {
             notices.add(Notice.warn(

@@ -39,6 +39,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
     private final SnapshotExchange snapshots;
     private final Runnable onRemoved;
     private final AppendTraffic traffic;
+    private final QuotaFence fence;
     private final PeerTransport transport;
     /** The URLs of each peer in the transport. Confined to {@link #follow}. */
     private final Map<Long, List<String>> known = new HashMap<>();
@@ -55,7 +56,9 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
             SnapshotExchange snapshots,
             PeerListener listener,
             AppendTraffic traffic,
+            QuotaFence fence,
             Runnable onRemoved) {
+        this.fence = fence;
         this.cluster = cluster;
         this.inbox = inbox;
         this.snapshots = snapshots;
@@ -111,7 +114,9 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
     }
 
     @Override
-    public void send(List<Message> messages) {
+    public void send(List<Message> all) {
+        List<Message> messages =
+                fence.excludesAny() ? all.stream().filter(this::passesFence).toList() : all;
         List<Message> plain = messages;
         for (Message message : messages) {
             if (message.type() == MessageType.SNAP) {
@@ -125,6 +130,14 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         if (!plain.isEmpty()) {
             transport.send(plain);
         }
+    }
+
+    private boolean passesFence(Message message) {
+        boolean excluded = fence.excludes(message.to());
+        if (excluded && message.type() == MessageType.SNAP) {
+            inbox.snapshotLost(message.to());
+        }
+        return !excluded;
     }
 
     @Override
@@ -167,7 +180,12 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         @Override
         public boolean process(Message message) {
             traffic.received(message, System.nanoTime());
-            return inbox.deliver(message);
+            return !fence.excludes(message.from()) && inbox.deliver(message);
+        }
+
+        @Override
+        public void reportQuotaSupport(long id, boolean supported) {
+            fence.report(id, supported);
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.cairn.server.rpc;
 
 import com.google.protobuf.Message;
 import dev.cairn.auth.Operation;
+import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.server.access.Access;
@@ -46,7 +47,9 @@ public final class AuthGuard {
     private static <Q, R> ServerMethodDefinition<Q, R> guarded(ServerMethodDefinition<Q, R> method, Access access) {
         MethodDescriptor<Q, R> descriptor = method.getMethodDescriptor();
         Operation operation = Operation.ofRpc(descriptor.getFullMethodName());
-        if (operation == null && descriptor.getFullMethodName().startsWith(LISTED)) {
+        if (operation == null
+                && (descriptor.getFullMethodName().startsWith(LISTED)
+                        || AdminGrpc.SERVICE_NAME.equals(descriptor.getServiceName()))) {
             throw new IllegalStateException("no permission is defined for " + descriptor.getFullMethodName());
         }
         if (operation == null || !operation.isCheckedOnArrival()) {

@@ -1,7 +1,9 @@
 package dev.cairn.server.rpc;
 
 import dev.cairn.server.access.Credentials;
+import dev.cairn.server.gateway.HttpOrigin;
 import dev.cairn.server.net.EventLoops;
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -73,12 +75,21 @@ public final class Caller {
         @Override
         public <Q, R> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
-            SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+
             Caller caller = new Caller(new Credentials(
                     tokenIn(metadata),
-                    session == null || metadata.containsKey(GATEWAY) ? null : session,
+                    identifyingSession(call.getAttributes(), metadata),
                     call.getAttributes().get(EventLoops.OF_CONNECTION)));
             return Contexts.interceptCall(Context.current().withValue(CURRENT, caller), call, metadata, next);
+        }
+
+        private static @Nullable SSLSession identifyingSession(Attributes attributes, Metadata metadata) {
+            HttpOrigin origin = attributes.get(HttpOrigin.KEY);
+            if (origin != null) {
+                return origin.console() ? origin.session() : null;
+            }
+            SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+            return session == null || metadata.containsKey(GATEWAY) ? null : session;
         }
 
         private static @Nullable String tokenIn(Metadata metadata) {

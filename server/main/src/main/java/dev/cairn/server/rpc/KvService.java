@@ -23,6 +23,7 @@ import dev.cairn.server.access.Credentials;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.Proposer;
+import dev.cairn.server.api.QuotaEntry;
 import dev.cairn.server.api.ReadGate;
 import dev.cairn.server.api.WriteAdmission;
 import io.grpc.MethodDescriptor;
@@ -263,7 +264,7 @@ public final class KvService {
         if (error != null) {
             Calls.refuse(call, error);
         } else {
-            proposer.propose(proposal, Calls.answering(call, answer));
+            proposer.propose(proposal, Calls.answering(call, result -> answer.apply(QuotaEntry.unlessRefused(result))));
         }
     }
 

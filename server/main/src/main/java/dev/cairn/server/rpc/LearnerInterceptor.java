@@ -1,6 +1,7 @@
 package dev.cairn.server.rpc;
 
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
@@ -30,7 +31,8 @@ public final class LearnerInterceptor implements ServerInterceptor {
             ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
         boolean learner = status.isLearner();
         FailPoint.AFTER_IS_MEMBER_EXIST.hit();
-        if (!learner) {
+        // The console shows a learner too.
+        if (!learner || AdminGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
             return next.startCall(call, metadata);
         }
         MethodDescriptor<Q, R> method = call.getMethodDescriptor();

@@ -99,6 +99,19 @@ public final class Access {
         }
     }
 
+    /** The user that the credentials prove at this moment; empty for none. */
+    public String nameOf(Credentials caller) {
+        AuthSnapshot now = store.snapshot();
+        if (!now.isEnabled()) {
+            return "";
+        }
+        String token = caller.token();
+        AuthInfo who = token == null
+                ? ofCertificate(caller, now)
+                : tokens.identityOf(token, now.revision(), System.nanoTime());
+        return who == null ? "" : who.username();
+    }
+
     /**
      * Completes with the caller's identity if it may perform the operation. Otherwise fails with the reason, or as
      * {@link #identify} does.

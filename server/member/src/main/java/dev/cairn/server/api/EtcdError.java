@@ -168,6 +168,7 @@ public enum EtcdError {
             case KEY_NOT_FOUND -> KEY_NOT_FOUND;
             case LEASE_NOT_FOUND -> LEASE_NOT_FOUND;
             case ANSWER_TOO_LARGE -> ANSWER_TOO_LARGE;
+            case QUOTA_EXCEEDED -> throw new IllegalArgumentException("not an error of etcd", refusal);
         };
     }
 }

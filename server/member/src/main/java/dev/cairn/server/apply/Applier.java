@@ -8,6 +8,8 @@ import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.MvccStore;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmResponse;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -26,6 +28,7 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.QuotaEntry;
 import dev.cairn.server.membership.ConfStateFormat;
 import dev.cairn.server.thread.NanoClock;
 import java.io.IOException;
@@ -154,7 +157,13 @@ public final class Applier {
                 response = carryOut(request, entry.index(), proposer);
             }
         } catch (KvException e) {
-            error = EtcdError.of(e);
+            if (e.reason() == KvException.Reason.QUOTA_EXCEEDED) {
+                response = QuotaRefusal.newBuilder().setReason(e.getMessage()).build();
+                // Nothing was written, so it must not raise the alarm for all prefixes.
+                room = true;
+            } else {
+                error = EtcdError.of(e);
+            }
         } catch (LeaseException e) {
             error = errorOf(e);
         } catch (AuthException e) {
@@ -240,6 +249,10 @@ public final class Applier {
         MessageLite ofAuth = auth.carryOut(request, index);
         if (ofAuth != null) {
             return ofAuth;
+        }
+        PrefixQuota limits = QuotaEntry.in(request);
+        if (limits != null) {
+            return store.setQuota(limits);
         }
         if (request.getUnknownFields().hasField(V2_REQUEST_FIELD)) {
             // The v2 store does not exist here.

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /**
  * Proposes revocations of expired leases and checkpoints of long ones, as the lessor reports them. Thread-safe.
@@ -47,13 +48,13 @@ public final class LeaseExpiry implements ExpirySink {
     private final AtomicInteger checkpoints = new AtomicInteger();
     private final AtomicBoolean asking = new AtomicBoolean();
     private final NanoClock clock;
-    private final Runnable onRevoked;
+    private final LongConsumer onRevoked;
     private volatile long confirmedNanos;
 
     /**
      * @param leads whether this member leads, as far as it knows
      * @param wake wakes the thread that scans for expired leases
-     * @param onRevoked runs for each expired lease that was revoked; must not block
+     * @param onRevoked receives each expired lease right after its revocation is applied; must not block
      */
     public LeaseExpiry(
             Proposer proposer,
@@ -61,7 +62,7 @@ public final class LeaseExpiry implements ExpirySink {
             BooleanSupplier leads,
             Runnable wake,
             NanoClock clock,
-            Runnable onRevoked) {
+            LongConsumer onRevoked) {
         this.clock = clock;
         this.onRevoked = onRevoked;
         this.confirmedNanos = clock.nanos() - CONFIRMED_NANOS;
@@ -82,7 +83,7 @@ public final class LeaseExpiry implements ExpirySink {
         propose(
                 InternalRaftRequest.newBuilder()
                         .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease)),
-                onRevoked,
+                () -> onRevoked.accept(lease),
                 () -> {
                     if (round.leave(clock.nanos())) {
                         wake.run();

@@ -23,7 +23,7 @@ class LeaseExpiryTest {
     private final Deque<Completion<MessageLite>> proposed = new ArrayDeque<>();
     private final List<Completion<Long>> questions = new ArrayList<>();
     private final LeaseExpiry expiry = new LeaseExpiry(
-            this::propose, questions::add, () -> this.leading, () -> this.wakes++, () -> this.now, () -> {});
+            this::propose, questions::add, () -> this.leading, () -> this.wakes++, () -> this.now, lease -> {});
 
     @Test
     void shouldProposeNothingBeforeLeadershipIsConfirmed() {

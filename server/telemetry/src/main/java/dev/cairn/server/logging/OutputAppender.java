@@ -3,6 +3,7 @@ package dev.cairn.server.logging;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import dev.cairn.server.config.AuditSettings;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
@@ -40,6 +41,7 @@ final class OutputAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         try {
             if (sampler != null
                     && !Logs.isFatal(event)
+                    && !AuditSettings.LOGGER.equals(event.getLoggerName())
                     && !sampler.admits(event.getLevel().toInt(), event.getMessage(), event.getTimeStamp())) {
                 return;
             }

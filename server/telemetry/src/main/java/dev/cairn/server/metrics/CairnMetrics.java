@@ -1,6 +1,6 @@
 package dev.cairn.server.metrics;
 
-/** Metrics that etcd does not have: the LMDB database, and the fill level of each bounded queue. Thread-safe. */
+/** Metrics that etcd does not have: LMDB, the audit, and the fill level of each bounded queue. Thread-safe. */
 public final class CairnMetrics {
     public final Gauge lmdbPageSizeBytes;
     public final Gauge lmdbPages;
@@ -9,6 +9,9 @@ public final class CairnMetrics {
     public final Gauge lmdbReaders;
     public final Gauge lmdbReadersMax;
     public final Gauge compressionSavedBytes;
+    public final Gauge auditSequence;
+    public final Counter auditDropped;
+    public final Gauge auditFailing;
     public final Family<Gauge> queueEntries;
     public final Family<Gauge> queueEntriesMax;
     public final Family<Gauge> queueBytes;
@@ -24,6 +27,9 @@ public final class CairnMetrics {
         lmdbReadersMax = registry.gauge("cairn_lmdb_readers_max", "Maximum number of concurrent read transactions.");
         compressionSavedBytes = registry.gauge(
                 "cairn_compression_saved_bytes", "Bytes by which compression shortens the stored values.");
+        auditSequence = registry.gauge("cairn_audit_sequence", "Number of the last line of the audit.");
+        auditDropped = registry.counter("cairn_audit_dropped_total", "Calls that the audit had no room for.");
+        auditFailing = registry.gauge("cairn_audit_failing", "Whether the audit cannot be written.");
         queueEntries = registry.gauges("cairn_queue_entries", "Pending entries of a bounded queue.", "queue");
         queueEntriesMax = registry.gauges(
                 "cairn_queue_entries_max", "Maximum number of pending entries of a bounded queue.", "queue");

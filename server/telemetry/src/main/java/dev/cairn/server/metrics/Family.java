@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All time series of one metric, distinguished by labels. A series exists from its first use. Thread-safe.
@@ -35,19 +36,7 @@ public final class Family<S> {
      * the result. Beyond the limit, all new label values share one series that is not exported.
      */
     public S with(String... values) {
-        if (values.length != labelNames.size()) {
-            throw new IllegalArgumentException(
-                    "wrong number of label values for " + name + ", expected labels " + labelNames);
-        }
-        StringBuilder labels = new StringBuilder(64);
-        for (int i = 0; i < values.length; i++) {
-            labels.append(i == 0 ? "" : ",")
-                    .append(labelNames.get(i))
-                    .append("=\"")
-                    .append(escape(values[i]))
-                    .append('"');
-        }
-        String key = labels.toString();
+        String key = keyOf(values);
         S known = series.get(key);
         if (known != null) {
             return known;
@@ -68,6 +57,27 @@ public final class Family<S> {
         return created;
     }
 
+    /** As {@link #with}, but null for a series that was not used yet. */
+    public @Nullable S find(String... values) {
+        return series.get(keyOf(values));
+    }
+
+    private String keyOf(String... values) {
+        if (values.length != labelNames.size()) {
+            throw new IllegalArgumentException(
+                    "wrong number of label values for " + name + ", expected labels " + labelNames);
+        }
+        StringBuilder labels = new StringBuilder(64);
+        for (int i = 0; i < values.length; i++) {
+            labels.append(i == 0 ? "" : ",")
+                    .append(labelNames.get(i))
+                    .append("=\"")
+                    .append(escape(values[i]))
+                    .append('"');
+        }
+        return labels.toString();
+    }
+
     /** Sets the receiver of each new series and its labels. Call before the first use. */
     void observe(BiConsumer<Map<String, String>, S> newObserver) {
         observer = newObserver;
@@ -75,8 +85,7 @@ public final class Family<S> {
 
     /** Removes a series. Callers that still hold it count without effect. */
     public void remove(String... values) {
-        S removed = with(values);
-        series.values().remove(removed);
+        S removed = series.remove(keyOf(values));
         if (removed instanceof Gauge gauge) {
             // An observer may still read it.
             gauge.set(0);

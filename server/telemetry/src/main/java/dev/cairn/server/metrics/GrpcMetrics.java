@@ -32,8 +32,9 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     /** grpc-java's text for streams whose connection has ended. */
     private static final String GONE = "connection terminated for unknown reason";
 
-    /** Services that etcd registers after its metrics. */
-    private static final Set<String> SHOWN_WHEN_CALLED = Set.of("v3lockpb.Lock", "v3electionpb.Election");
+    /** Services that etcd registers after its metrics, or does not have. */
+    private static final Set<String> SHOWN_WHEN_CALLED =
+            Set.of("v3lockpb.Lock", "v3electionpb.Election", "cairnpb.Admin");
 
     private static final List<String> CODES = List.of(
             "OK",

@@ -57,7 +57,7 @@ public final class Histogram extends Series {
         observe(nanos / NANOS_PER_SECOND);
     }
 
-    double sum() {
+    public double sum() {
         return sum.sum();
     }
 

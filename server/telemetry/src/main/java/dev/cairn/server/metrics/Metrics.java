@@ -19,12 +19,14 @@ public final class Metrics {
     public final NetworkMetrics network;
     public final CairnMetrics own;
     public final ProxyMetrics proxy;
+    public final PrefixMetrics prefixes;
 
     private final Registry registry;
 
     private final Gauge scrapesInFlight;
     private final Counter scrapesAnswered;
     private volatile @Nullable GrpcMetrics calls;
+    private volatile @Nullable BackupMetrics backups;
 
     /** Held while the series are added that only scrapes need. */
     private final Object loading = new Object();
@@ -44,6 +46,7 @@ public final class Metrics {
         network = new NetworkMetrics(registry);
         own = new CairnMetrics(registry);
         proxy = new ProxyMetrics(registry);
+        prefixes = new PrefixMetrics(registry);
 
         scrapesInFlight = registry.gauge("promhttp_metric_handler_requests_in_flight", "Scrapes in flight.");
         Family<Counter> scrapes =
@@ -70,7 +73,14 @@ public final class Metrics {
      * scheduled.
      */
     public BackupMetrics backups() {
-        return new BackupMetrics(registry);
+        BackupMetrics created = new BackupMetrics(registry);
+        backups = created;
+        return created;
+    }
+
+    /** Null unless {@link #backups()} was called. */
+    public @Nullable BackupMetrics scheduledBackups() {
+        return backups;
     }
 
     /** Lists all metrics: name, type, labels and bucket bounds of each, separated by tabs. */

@@ -41,6 +41,7 @@ public final class Gateway implements HttpHandler {
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     private final ServerStreamTracer.Factory tracers;
     private final int messageBytesMax;
+    private final boolean console;
     private final MessageReader reader = new MessageReader();
 
     /**
@@ -49,6 +50,16 @@ public final class Gateway implements HttpHandler {
      * @param messageBytesMax maximum length of a request in its binary form
      */
     public Gateway(List<ServerServiceDefinition> services, ServerStreamTracer.Factory tracers, int messageBytesMax) {
+        this(services, tracers, messageBytesMax, false);
+    }
+
+    /** @param console see {@link HttpOrigin} */
+    public Gateway(
+            List<ServerServiceDefinition> services,
+            ServerStreamTracer.Factory tracers,
+            int messageBytesMax,
+            boolean console) {
+        this.console = console;
         this.tracers = tracers;
         this.messageBytesMax = messageBytesMax;
         for (ServerServiceDefinition service : services) {
@@ -220,7 +231,7 @@ public final class Gateway implements HttpHandler {
             GatewayCall.Requests<Q> requests,
             GatewayCall.Output output) {
         ServerStreamTracer tracer = tracers.newServerStreamTracer(method.getFullMethodName(), headers.metadata());
-        return new GatewayCall<>(definition, method, connection, tracer, requests, output, messageBytesMax);
+        return new GatewayCall<>(definition, method, connection, tracer, requests, output, messageBytesMax, console);
     }
 
     @SuppressWarnings("unchecked") // The responses of etcd's generated methods are messages.

@@ -110,7 +110,8 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             ServerStreamTracer tracer,
             Requests<Q> requests,
             Output output,
-            int messageBytesMax) {
+            int messageBytesMax,
+            boolean console) {
         this.definition = definition;
         this.typedMethod = typedMethod;
         this.connection = connection;
@@ -123,6 +124,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
         // on either.
         this.attributes = Attributes.newBuilder()
                 .set(EventLoops.OF_CONNECTION, eventLoop)
+                .set(HttpOrigin.KEY, new HttpOrigin(console, connection.session()))
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.remoteAddress())
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, connection.localAddress())
                 .build();

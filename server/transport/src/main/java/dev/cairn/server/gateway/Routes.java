@@ -1,5 +1,6 @@
 package dev.cairn.server.gateway;
 
+import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -69,6 +70,15 @@ final class Routes {
         BY_PATH.put("/v3/election/resign", ElectionGrpc.getResignMethod());
         BY_PATH.put("/v3/lock/lock", LockGrpc.getLockMethod());
         BY_PATH.put("/v3/lock/unlock", LockGrpc.getUnlockMethod());
+        BY_PATH.put("/v3/cairn/usage", AdminGrpc.getUsageMethod());
+        BY_PATH.put("/v3/cairn/browse", AdminGrpc.getBrowseMethod());
+        BY_PATH.put("/v3/cairn/search", AdminGrpc.getSearchMethod());
+        BY_PATH.put("/v3/cairn/history", AdminGrpc.getHistoryMethod());
+        BY_PATH.put("/v3/cairn/quota/list", AdminGrpc.getQuotaListMethod());
+        BY_PATH.put("/v3/cairn/quota/set", AdminGrpc.getQuotaSetMethod());
+        BY_PATH.put("/v3/cairn/audit", AdminGrpc.getAuditTailMethod());
+        BY_PATH.put("/v3/cairn/identity", AdminGrpc.getIdentityMethod());
+        BY_PATH.put("/v3/cairn/overview", AdminGrpc.getOverviewMethod());
     }
 
     private Routes() {}

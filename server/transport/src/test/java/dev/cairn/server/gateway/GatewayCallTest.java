@@ -176,7 +176,8 @@ class GatewayCallTest {
                     new ServerStreamTracer() {},
                     new Requests(),
                     reader,
-                    100);
+                    100,
+                    false);
             call.start(new CallHeaders(new Metadata(), timeout));
             return call;
         });

@@ -1,0 +1,243 @@
+package dev.cairn.it.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import dev.cairn.it.process.Command;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** A headless Chromium, driven through WebDriver. It resolves no names, so it reaches only the test's servers. */
+final class Browser implements AutoCloseable {
+    static final String ENTER = "\uE007";
+    static final String TAB = "\uE004";
+    static final String ESCAPE = "\uE00C";
+
+    private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
+    private static final Duration LIMIT = Duration.ofSeconds(40);
+
+    /** While a dialog is open, nothing else can be used. */
+    private static final String SCOPE = "(//dialog | //body[not(dialog)])";
+
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final Command driver;
+    private final Path downloads;
+    private String base;
+
+    Browser(Path downloads) {
+        assumeTrue(Files.isExecutable(DRIVER), "the packages chromium and chromium-driver are not installed");
+        this.downloads = downloads;
+        driver = Command.start(List.of(DRIVER.toString(), "--port=0"));
+        base = "http://127.0.0.1:"
+                + driver.awaitLines(4, LIMIT).replaceFirst("(?s).*successfully on port (\\d+).*", "$1") + "/session";
+        List<String> arguments = List.of(
+                "--headless",
+                "--no-sandbox",
+                "--disable-gpu",
+                "--disable-dev-shm-usage",
+                "--no-proxy-server",
+                "--disable-background-networking",
+                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
+        Map<String, Object> preferences = Map.of(
+                "download.default_directory",
+                downloads.toString(),
+                "credentials_enable_service",
+                false,
+                "profile.password_manager_leak_detection",
+                false);
+        Map<String, Object> capabilities = Map.of(
+                "acceptInsecureCerts", true, "goog:chromeOptions", Map.of("args", arguments, "prefs", preferences));
+        base += "/"
+                + post("", Map.of("capabilities", Map.of("alwaysMatch", capabilities)))
+                        .getAsJsonObject()
+                        .get("sessionId")
+                        .getAsString();
+        emulate(1280, "light");
+    }
+
+    /** Loads the page anew, even if only the fragment differs. */
+    Browser open(String url) {
+        post("/url", Map.of("url", "about:blank"));
+        post("/url", Map.of("url", url));
+        return this;
+    }
+
+    /** Clicks the first link, button, folder or label with this text. */
+    Browser click(String text) {
+        return clickAt(
+                "//*[self::a or self::button or self::summary or self::label or self::option][normalize-space()='"
+                        + text + "' or span='" + text + "']");
+    }
+
+    Browser clickAt(String path) {
+        return retry(() -> post(find(path) + "/click", Map.of()));
+    }
+
+    Browser type(String name, String text) {
+        return retry(() -> {
+            String element = find("//*[@name='" + name + "']");
+            post(element + "/clear", Map.of());
+            post(element + "/value", Map.of("text", text));
+        });
+    }
+
+    /** Presses keys, wherever the focus is. */
+    Browser press(String keys) {
+        List<Map<String, String>> strokes = keys.chars()
+                .mapToObj(Character::toString)
+                .flatMap(key ->
+                        Stream.of(Map.of("type", "keyDown", "value", key), Map.of("type", "keyUp", "value", key)))
+                .toList();
+        post("/actions", Map.of("actions", List.of(Map.of("type", "key", "id", "keyboard", "actions", strokes))));
+        return this;
+    }
+
+    Browser sees(String... texts) {
+        return retry(() -> assertThat(text()).contains(texts));
+    }
+
+    Browser seesPattern(String pattern) {
+        return retry(() -> assertThat(text()).containsPattern(pattern));
+    }
+
+    String text() {
+        return evaluate("document.body.innerText").getAsString();
+    }
+
+    JsonElement evaluate(String expression) {
+        return post("/execute/sync", Map.of("script", "return " + expression, "args", List.of()));
+    }
+
+    String clipboard() {
+        post("/permissions", Map.of("descriptor", Map.of("name", "clipboard-read"), "state", "granted"));
+        return evaluate("navigator.clipboard.readText()").getAsString();
+    }
+
+    /** Waits for a download, and moves it out of the way of the next one. */
+    Path downloaded(String glob, Path target) {
+        await().atMost(LIMIT).until(() -> {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(downloads, glob)) {
+                for (Path file : files) {
+                    if (Files.size(file) > 0) {
+                        Files.move(file, target, StandardCopyOption.REPLACE_EXISTING);
+                        return true;
+                    }
+                }
+                return false;
+            }
+        });
+        return target;
+    }
+
+    /** Exceptions and violations of the content policy since the last call. Refused requests are expected. */
+    List<String> errors() {
+        return post("/se/log", Map.of("type", "browser")).getAsJsonArray().asList().stream()
+                .map(JsonElement::toString)
+                .filter(entry -> entry.contains("SEVERE") && !entry.contains("\"network\""))
+                .toList();
+    }
+
+    /** Checks that the page fits a phone. With {@code -Dcairn.pictures}, saves it under {@code target/console}. */
+    void picture(String name) throws IOException {
+        for (int width : List.of(390, 1280)) {
+            for (String scheme : List.of("dark", "light")) {
+                emulate(width, scheme);
+                assertThat(evaluate("document.documentElement.scrollWidth").getAsInt())
+                        .as(name)
+                        .isLessThanOrEqualTo(width);
+                if (Boolean.getBoolean("cairn.pictures")) {
+                    Path file = Files.createDirectories(Path.of("target/console"))
+                            .resolve(name + "-" + width + "-" + scheme + ".png");
+                    Files.write(
+                            file,
+                            Base64.getDecoder()
+                                    .decode(send("GET", "/screenshot", "").getAsString()));
+                }
+            }
+        }
+    }
+
+    private void emulate(int width, String scheme) {
+        post(
+                "/goog/cdp/execute",
+                Map.of(
+                        "cmd",
+                        "Emulation.setDeviceMetricsOverride",
+                        "params",
+                        Map.of("width", width, "height", 760, "deviceScaleFactor", 1, "mobile", false)));
+        post(
+                "/goog/cdp/execute",
+                Map.of(
+                        "cmd",
+                        "Emulation.setEmulatedMedia",
+                        "params",
+                        Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme)))));
+    }
+
+    private String find(String path) {
+        return "/element/"
+                + post("/element", Map.of("using", "xpath", "value", SCOPE + path))
+                        .getAsJsonObject()
+                        .asMap()
+                        .values()
+                        .iterator()
+                        .next()
+                        .getAsString();
+    }
+
+    /** Each step waits until the view is loaded, since what it uses would be replaced otherwise. */
+    private Browser retry(Runnable step) {
+        await().atMost(LIMIT)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(30))
+                .untilAsserted(() -> {
+                    assertThat(evaluate(
+                                            "!document.querySelector('main[aria-busy=true]') || !!document.querySelector('dialog')")
+                                    .getAsBoolean())
+                            .as("loaded")
+                            .isTrue();
+                    step.run();
+                });
+        return this;
+    }
+
+    private JsonElement post(String path, Map<String, ?> body) {
+        return send("POST", path, new Gson().toJson(body));
+    }
+
+    private JsonElement send(String method, String path, String body) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(base + path))
+                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .build();
+        HttpResponse<String> response =
+                http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).join();
+        assertThat(response.statusCode()).as("%s", response.body()).isEqualTo(200);
+        return JsonParser.parseString(response.body()).getAsJsonObject().get("value");
+    }
+
+    @Override
+    public void close() {
+        try {
+            send("DELETE", "", "");
+        } finally {
+            driver.kill();
+        }
+    }
+}

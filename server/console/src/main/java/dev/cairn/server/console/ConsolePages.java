@@ -1,0 +1,155 @@
+package dev.cairn.server.console;
+
+import dev.cairn.server.config.ConsoleMode;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.gateway.Gateway;
+import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpHandler;
+import dev.cairn.server.http.HttpRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the files of the console, and passes its calls below {@code api/} to a JSON gateway, where they have the rights
+ * of their user. Thread-safe.
+ */
+public final class ConsolePages implements HttpHandler {
+    public static final String PREFIX = "/console/";
+
+    private static final String API = "api/";
+
+    private static final Set<String> READS = Set.of(
+            "kv/range",
+            "watch",
+            "lease/leases",
+            "lease/timetolive",
+            "auth/authenticate",
+            "auth/user/list",
+            "auth/user/get",
+            "auth/role/list",
+            "auth/role/get",
+            "cairn/usage",
+            "cairn/browse",
+            "cairn/search",
+            "cairn/history",
+            "cairn/quota/list",
+            "cairn/audit",
+            "cairn/identity",
+            "cairn/overview");
+
+    /** No call that takes an address is among them, so nothing typed in the page is dialled. */
+    private static final Set<String> WRITES = Set.of(
+            "kv/txn",
+            "kv/compaction",
+            "maintenance/defragment",
+            "maintenance/transfer-leadership",
+            "cairn/quota/set",
+            "auth/user/add",
+            "auth/user/delete",
+            "auth/user/changepw",
+            "auth/user/grant",
+            "auth/user/revoke",
+            "auth/role/add",
+            "auth/role/delete",
+            "auth/role/grant",
+            "auth/role/revoke");
+
+    private static final Map<String, String> TYPES = Map.of(
+            "html",
+            "text/html; charset=utf-8",
+            "js",
+            "text/javascript; charset=utf-8",
+            "css",
+            "text/css; charset=utf-8",
+            "json",
+            "application/json",
+            "svg",
+            "image/svg+xml");
+
+    /** Trusted types without a policy make the browser refuse every text that is assigned as markup. */
+    private static final String CONTENT_POLICY =
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+                    + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+                    + " require-trusted-types-for 'script'; trusted-types 'none'";
+
+    private final ConsoleGuard guard;
+    private final boolean writable;
+    private final HttpHandler gateway;
+
+    /** The files that exist, from their first request on. */
+    private final Map<String, HttpAnswer> files = new ConcurrentHashMap<>();
+
+    public ConsolePages(ServerConfig config, HttpHandler gateway) {
+        this.guard = new ConsoleGuard(config);
+        this.writable = config.console() == ConsoleMode.WRITE;
+        this.gateway = gateway;
+        files.put(
+                "settings.js",
+                HttpAnswer.of(
+                        200,
+                        "text/javascript",
+                        ("export const writable = " + writable + ";\n").getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> handle(HttpRequest request) {
+        return route(request)
+                .thenApply(answer -> answer.with("Content-Security-Policy", CONTENT_POLICY)
+                        .with("X-Content-Type-Options", "nosniff")
+                        .with("Cache-Control", "no-store")
+                        .with("Referrer-Policy", "same-origin"));
+    }
+
+    private CompletionStage<HttpAnswer> route(HttpRequest request) {
+        String path = request.path().substring(PREFIX.length());
+        HttpAnswer answer = guard.refusal(request);
+        if (answer == null && path.startsWith(API)) {
+            String call = path.substring(API.length());
+            answer = refusalOfCall(request, call);
+            if (answer == null) {
+                return gateway.handle(request.withPath(Gateway.PREFIX + call));
+            }
+        } else if (answer == null) {
+            answer = request.method().equals("GET") ? file(path.isEmpty() ? "index.html" : path) : HttpAnswer.onlyGet();
+        }
+        return CompletableFuture.completedFuture(answer);
+    }
+
+    private @Nullable HttpAnswer refusalOfCall(HttpRequest request, String call) {
+        if (!request.method().equals("POST") || !ConsoleGuard.isSameOrigin(request)) {
+            return HttpAnswer.plain(
+                    403, "only the console's own page may call this; a proxy must pass the Host header on\n");
+        }
+        if (WRITES.contains(call)) {
+            return writable ? null : HttpAnswer.plain(403, "the console is read-only; start with --console=write\n");
+        }
+        return READS.contains(call) ? null : HttpAnswer.notFound();
+    }
+
+    private HttpAnswer file(String name) {
+        HttpAnswer known = files.get(name);
+        if (known != null) {
+            return known;
+        }
+        String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
+        try (InputStream content =
+                name.matches("[a-z-]+\\.[a-z]+") ? ConsolePages.class.getResourceAsStream(name) : null) {
+            if (type == null || content == null) {
+                return HttpAnswer.notFound();
+            }
+            HttpAnswer read = HttpAnswer.of(200, type, content.readAllBytes());
+            files.put(name, read);
+            return read;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

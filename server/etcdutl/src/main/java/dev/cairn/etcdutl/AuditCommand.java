@@ -1,0 +1,49 @@
+package dev.cairn.etcdutl;
+
+import com.google.gson.Gson;
+import dev.cairn.server.audit.AuditVerifier;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code etcdutl audit}: checks the files of an audit. */
+@Command(
+        name = "audit",
+        description = "Checks the audit of a member.",
+        mixinStandardHelpOptions = true,
+        synopsisSubcommandLabel = "COMMAND")
+final class AuditCommand {
+    @CommandLine.Spec
+    private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+    @Command(
+            description = "Checks that no line was changed or removed, in rotated files too.",
+            mixinStandardHelpOptions = true)
+    void verify(
+            @Parameters(paramLabel = "FILE", description = "The member's --audit-log.") Path file,
+            @Option(
+                            names = "--expect",
+                            paramLabel = "HASH",
+                            description = "A hash noted earlier, which a line must have.")
+                    @Nullable
+                    String expected)
+            throws Exception {
+        AuditVerifier.Result chain = AuditVerifier.verify(file, expected);
+        PrintWriter out = spec.commandLine().getOut();
+        if (Main.of(spec).output().choosesJson()) {
+            out.println(new Gson().toJson(chain));
+            return;
+        }
+        out.println(
+                chain.last() == 0
+                        ? "the audit is empty"
+                        : "lines " + chain.first() + " to " + chain.last() + " are intact; last hash " + chain.hash());
+        if (chain.gaps() > 0) {
+            out.println(chain.gaps() + " of them report calls that the audit had no room for");
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package dev.cairn.etcdutl;
+
+import dev.cairn.proto.cairnpb.AdminGrpc;
+import dev.cairn.proto.etcdserverpb.AuthGrpc;
+import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
+import dev.cairn.server.config.ConfigException;
+import dev.cairn.server.config.EtcdUrl;
+import dev.cairn.server.config.GoSyntax;
+import dev.cairn.server.tls.UpstreamTls;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import java.io.Console;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import picocli.CommandLine.Option;
+
+/** The options with which etcdctl reaches a cluster, and calls with them. Confined to the main thread. */
+final class ClusterConnection {
+    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+    @Option(
+            names = "--endpoints",
+            paramLabel = "URLS",
+            defaultValue = "${env:ETCDCTL_ENDPOINTS:-127.0.0.1:2379}",
+            description = "Members to try, separated by commas.")
+    private String endpoints = "";
+
+    @Option(names = "--cacert", paramLabel = "FILE", description = "Authorities of the members' certificates.")
+    private String authorities = variable("CACERT");
+
+    @Option(names = "--cert", paramLabel = "FILE", description = "Client certificate.")
+    private String certificate = variable("CERT");
+
+    @Option(names = "--key", paramLabel = "FILE", description = "Key of the client certificate.")
+    private String key = variable("KEY");
+
+    @Option(names = "--insecure-skip-tls-verify", description = "Accept any certificate of a member.")
+    private boolean trustsAll = Boolean.parseBoolean(variable("INSECURE_SKIP_TLS_VERIFY"));
+
+    @Option(names = "--user", paramLabel = "NAME[:PASSWORD]", description = "User; asks for a missing password.")
+    private String user = variable("USER");
+
+    @Option(names = "--password", description = "Password of the user.")
+    private String password = variable("PASSWORD");
+
+    @Option(names = "--command-timeout", paramLabel = "DURATION", description = "Limit for each call (default: 5m).")
+    private String timeout = "5m";
+
+    private String token = "";
+
+    private static String variable(String name) {
+        return System.getenv().getOrDefault("ETCDCTL_" + name, "");
+    }
+
+    /** Calls the first member that is available. */
+    <R> R call(Function<AdminGrpc.AdminBlockingStub, R> request) throws IOException, ConfigException, CommandException {
+        List<String> failures = new ArrayList<>();
+        for (String endpoint : endpoints.split(",", -1)) {
+            ManagedChannel channel = open(endpoint.strip());
+            try {
+                return call(channel, request);
+            } catch (StatusRuntimeException e) {
+                if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+                    throw e;
+                }
+                failures.add(endpoint + ": " + reason(e.getStatus()));
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+        throw new CommandException(String.join("; ", failures), CommandException.FAILURE);
+    }
+
+    private <R> R call(ManagedChannel channel, Function<AdminGrpc.AdminBlockingStub, R> request)
+            throws ConfigException, CommandException {
+        Duration limit = GoSyntax.duration(timeout);
+        boolean hadToken = !token.isEmpty();
+        Metadata headers = new Metadata();
+        if (!user.isEmpty()) {
+            token = hadToken
+                    ? token
+                    : AuthGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(limit)
+                            .authenticate(login())
+                            .getToken();
+            headers.put(TOKEN, token);
+        }
+        try {
+            return request.apply(AdminGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(limit)
+                    .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)));
+        } catch (StatusRuntimeException e) {
+            if (!hadToken) {
+                throw e;
+            }
+            // The token may have expired since the last call.
+            token = "";
+            return call(channel, request);
+        }
+    }
+
+    private AuthenticateRequest login() throws CommandException {
+        int colon = user.indexOf(':');
+        if (password.isEmpty() && colon >= 0) {
+            return AuthenticateRequest.newBuilder()
+                    .setName(user.substring(0, colon))
+                    .setPassword(user.substring(colon + 1))
+                    .build();
+        }
+        if (password.isEmpty()) {
+            Console terminal = System.console();
+            char[] typed = terminal == null ? null : terminal.readPassword("Password: ");
+            if (typed == null) {
+                throw new CommandException("--user needs --password or a terminal", CommandException.BAD_ARGUMENTS);
+            }
+            password = new String(typed);
+        }
+        return AuthenticateRequest.newBuilder()
+                .setName(user)
+                .setPassword(password)
+                .build();
+    }
+
+    private ManagedChannel open(String endpoint) throws IOException, ConfigException {
+        String scheme = authorities.isEmpty() && certificate.isEmpty() && !trustsAll ? "http://" : "https://";
+        EtcdUrl url = EtcdUrl.parse((endpoint.contains("://") ? endpoint : scheme + endpoint).replaceFirst("/$", ""));
+        if (url.unixSocket()) {
+            throw new IOException("Unix sockets are not supported: " + endpoint);
+        }
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(url.host(), url.port());
+        if (!url.tls()) {
+            return builder.usePlaintext().build();
+        }
+        return builder.sslContext(UpstreamTls.of(
+                                new UpstreamTls.File("cert", certificate),
+                                new UpstreamTls.File("key", key),
+                                new UpstreamTls.File("cacert", authorities),
+                                !trustsAll)
+                        .forRpc())
+                .build();
+    }
+
+    static String reason(Status status) {
+        if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+            return "the endpoint is etcd, a proxy or an older Cairn, which lack this call";
+        }
+        return String.valueOf(
+                status.getCause() == null
+                        ? status.getDescription()
+                        : status.getCause().getMessage());
+    }
+}

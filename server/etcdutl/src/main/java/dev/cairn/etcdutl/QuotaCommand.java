@@ -1,0 +1,148 @@
+package dev.cairn.etcdutl;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.cairn.mvcc.KeyText;
+import dev.cairn.mvcc.PrefixQuotas;
+import dev.cairn.proto.cairnpb.NoArguments;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.cairnpb.QuotaUsage;
+import dev.cairn.server.logging.HumanBytes;
+import java.io.PrintWriter;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.LongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code etcdutl quota}: sets, lists and deletes the quotas of prefixes. */
+@Command(
+        name = "quota",
+        description = "Limits the keys and bytes of prefixes in a running cluster.",
+        mixinStandardHelpOptions = true,
+        synopsisSubcommandLabel = "COMMAND")
+final class QuotaCommand {
+    private static final List<String> TITLES =
+            List.of("PREFIX", "KEYS", "SOFT KEYS", "MAX KEYS", "BYTES", "SOFT BYTES", "MAX BYTES");
+    private static final Pattern SIZE = Pattern.compile("([0-9]{1,18}(?:\\.[0-9]+)?) ?(?:([KMGT])(I?))?B?");
+
+    @CommandLine.Spec
+    private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+    /** Reads sizes such as 500, 10MB and 1.5GiB. */
+    static final class Size implements CommandLine.ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            Matcher size = SIZE.matcher(text.strip().toUpperCase(Locale.ROOT));
+            if (!size.matches()) {
+                throw new CommandLine.TypeConversionException("expected a size such as 500, 10MB or 1.5GiB");
+            }
+            int power = size.group(2) == null ? 0 : "KMGT".indexOf(size.group(2)) + 1;
+            return new BigDecimal(size.group(1))
+                    .multiply(BigDecimal.valueOf("I".equals(size.group(3)) ? 1024 : 1000)
+                            .pow(power))
+                    .toBigInteger()
+                    .longValueExact();
+        }
+    }
+
+    @Command(
+            description = "Replaces the quota of a prefix. Limits that are not given are none.",
+            mixinStandardHelpOptions = true)
+    void set(
+            @CommandLine.Mixin ClusterConnection cluster,
+            @Parameters(paramLabel = "PREFIX", description = "%%XX is a byte.") String prefix,
+            @Option(names = "--max-keys", paramLabel = "N", description = "Refuse more keys.") long maxKeys,
+            @Option(
+                            names = "--max-bytes",
+                            paramLabel = "SIZE",
+                            converter = Size.class,
+                            description = "Refuse more bytes of keys and values.")
+                    long maxBytes,
+            @Option(names = "--soft-keys", paramLabel = "N", description = "Warn of more keys.") long softKeys,
+            @Option(
+                            names = "--soft-bytes",
+                            paramLabel = "SIZE",
+                            converter = Size.class,
+                            description = "Warn of more bytes.")
+                    long softBytes)
+            throws Exception {
+        boolean json = Main.of(spec).output().choosesJson();
+        PrefixQuota quota = PrefixQuota.newBuilder()
+                .setPrefix(KeyText.parse(prefix))
+                .setMaxKeys(maxKeys)
+                .setMaxBytes(maxBytes)
+                .setSoftKeys(softKeys)
+                .setSoftBytes(softBytes)
+                .build();
+        if (PrefixQuotas.isDeletion(quota)) {
+            throw new CommandException("a quota needs at least one limit above 0", CommandException.BAD_ARGUMENTS);
+        }
+        QuotaUsage usage = cluster.call(admin -> admin.quotaSet(quota));
+        print(List.of(usage), json);
+    }
+
+    @Command(description = "Prints the quotas and their usage.", mixinStandardHelpOptions = true)
+    void list(@CommandLine.Mixin ClusterConnection cluster) throws Exception {
+        print(
+                cluster.call(admin -> admin.quotaList(NoArguments.getDefaultInstance()))
+                        .getQuotasList(),
+                Main.of(spec).output().choosesJson());
+    }
+
+    @Command(description = "Removes the quota of a prefix, and prints it.", mixinStandardHelpOptions = true)
+    void delete(@CommandLine.Mixin ClusterConnection cluster, @Parameters(paramLabel = "PREFIX") String prefix)
+            throws Exception {
+        boolean json = Main.of(spec).output().choosesJson();
+        QuotaUsage removed = cluster.call(admin -> admin.quotaSet(
+                PrefixQuota.newBuilder().setPrefix(KeyText.parse(prefix)).build()));
+        if (!removed.hasQuota()) {
+            throw new CommandException("prefix \"" + prefix + "\" has no quota", CommandException.FAILURE);
+        }
+        print(List.of(removed), json);
+    }
+
+    private void print(List<QuotaUsage> quotas, boolean json) {
+        PrintWriter out = spec.commandLine().getOut();
+        if (json) {
+            JsonArray all = new JsonArray();
+            quotas.forEach(usage -> all.add(json(usage)));
+            out.println(all);
+        } else {
+            Table.print(out, TITLES, quotas.stream().map(QuotaCommand::row).toList(), 1);
+        }
+    }
+
+    private static List<String> row(QuotaUsage usage) {
+        PrefixQuota quota = usage.getQuota();
+        return List.of(
+                KeyText.of(quota.getPrefix()),
+                Long.toString(usage.getKeys()),
+                limit(quota.getSoftKeys(), Long::toString),
+                limit(quota.getMaxKeys(), Long::toString),
+                HumanBytes.text(usage.getBytes()),
+                limit(quota.getSoftBytes(), HumanBytes::text),
+                limit(quota.getMaxBytes(), HumanBytes::text));
+    }
+
+    private static String limit(long limit, LongFunction<String> format) {
+        return limit == 0 ? "-" : format.apply(limit);
+    }
+
+    private static JsonObject json(QuotaUsage usage) {
+        JsonObject json = new JsonObject();
+        json.addProperty("prefix", KeyText.of(usage.getQuota().getPrefix()));
+        json.addProperty("keys", usage.getKeys());
+        json.addProperty("soft_keys", usage.getQuota().getSoftKeys());
+        json.addProperty("max_keys", usage.getQuota().getMaxKeys());
+        json.addProperty("bytes", usage.getBytes());
+        json.addProperty("soft_bytes", usage.getQuota().getSoftBytes());
+        json.addProperty("max_bytes", usage.getQuota().getMaxBytes());
+        return json;
+    }
+}
