@@ -77,8 +77,15 @@ public final class EventLoops implements AutoCloseable {
      */
     public static EventLoops openPortable() {
         ThreadOwner threads = new ThreadOwner();
-        return new EventLoops(
-                threads, new SingleThreadIoEventLoop(null, factory(threads), NioIoHandler.newFactory()), false);
+        EventLoopGroup loop = new SingleThreadIoEventLoop(null, factory(threads), NioIoHandler.newFactory()) {
+            @Override
+            protected void run() {
+                super.run();
+                // Netty leaves the channels open if the shutdown begins while the loop runs tasks.
+                ioHandler().prepareToDestroy();
+            }
+        };
+        return new EventLoops(threads, loop, false);
     }
 
     private static ThreadFactory factory(ThreadOwner threads) {
