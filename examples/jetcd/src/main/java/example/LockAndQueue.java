@@ -29,8 +29,8 @@ public final class LockAndQueue {
     private LockAndQueue() {}
 
     /**
-     * Replaces the value of a key under a lock. Returns false if the lock was lost meanwhile: a holder that is paused for
-     * longer than its lease does not notice, so the write itself has to check.
+     * Replaces the value of a key under a lock. Returns false if the lock was lost meanwhile: a holder that is paused
+     * for longer than its lease does not notice, so the write itself has to check.
      */
     public static boolean update(Session session, String key, UnaryOperator<String> change) {
         KV kv = session.client.getKVClient();

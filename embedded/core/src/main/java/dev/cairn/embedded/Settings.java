@@ -122,8 +122,8 @@ record Settings(List<Map<String, String>> options, @Nullable Path dataDirectory,
     }
 
     /**
-     * Only {@link LocalNetwork} resolves this URL. It names no real port, because the ID of a member derives from it and
-     * data directories store it.
+     * Only {@link LocalNetwork} resolves this URL. It names no real port, because the ID of a member derives from it
+     * and data directories store it.
      */
     private String peerUrl(int member) {
         String host = name(member).matches("[a-z][a-z0-9-]*[a-z0-9]") ? name(member) : "member." + member;

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Limits on the live keys under a prefix, and on the bytes of those keys and their values. Confined to the apply loop,
  * except for {@link #list} and {@link #isEmpty}.
  *
- * <p>Only the limits are stored, as rows of the bucket {@code cluster}, so snapshots and backups carry them. The usage is
- * counted when a quota is set or loaded, and follows each write. Both depend on the log alone, so all members refuse the
- * same writes.
+ * <p>Only the limits are stored, as rows of the bucket {@code cluster}, so snapshots and backups carry them. The usage
+ * is counted when a quota is set or loaded, and follows each write. Both depend on the log alone, so all members refuse
+ * the same writes.
  */
 public final class PrefixQuotas {
     public static final int QUOTAS_MAX = 1000;

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Goal: quotas, space scans, folders and histories agree with a plain map. Method: seeded transactions on few keys, with
- * flushes, compactions and restarts in between.
+ * Goal: quotas, space scans, folders and histories agree with a plain map. Method: seeded transactions on few keys,
+ * with flushes, compactions and restarts in between.
  */
 @Timeout(120)
 class PrefixAccountingTest {

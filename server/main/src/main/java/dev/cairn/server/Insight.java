@@ -23,7 +23,9 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Connects accounting, audit and reports with a member. Created and closed by one thread; its parts are thread-safe. */
+/**
+ * Connects accounting, audit and reports with a member. Created and closed by one thread; its parts are thread-safe.
+ */
 final class Insight implements AutoCloseable {
     private static final int QUEUED_READS_MAX = 64;
     private static final int AUTHORS_MAX = 1000;

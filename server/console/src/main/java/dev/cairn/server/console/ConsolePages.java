@@ -18,8 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the files of the console, and passes its calls below {@code api/} to a JSON gateway, where they have the rights
- * of their user. Thread-safe.
+ * Serves the files of the console, and passes its calls below {@code api/} to a JSON gateway, where they have the
+ * rights of their user. Thread-safe.
  */
 public final class ConsolePages implements HttpHandler {
     public static final String PREFIX = "/console/";

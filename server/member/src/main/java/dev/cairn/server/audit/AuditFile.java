@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file of the audit, locked against other processes. A full file is renamed to its name plus the number of its first
- * line. Confined to one thread at a time.
+ * The file of the audit, locked against other processes. A full file is renamed to its name plus the number of its
+ * first line. Confined to one thread at a time.
  */
 final class AuditFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditFile.class);

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Queues records and writes them in batches on a thread of its own. Thread-safe; only opening and closing block.
  *
- * <p><b>Bound.</b> A failed write is repeated until it succeeds. Beyond {@value #QUEUED_BYTES_MAX} queued bytes, records
- * are dropped, and a later line says how many. With {@code --audit-sync}, callers instead refuse new calls while the
- * audit {@link #isBlocked}, so the queue exceeds the bound only by the calls in flight.
+ * <p><b>Bound.</b> A failed write is repeated until it succeeds. Beyond {@value #QUEUED_BYTES_MAX} queued bytes,
+ * records are dropped, and a later line says how many. With {@code --audit-sync}, callers instead refuse new calls
+ * while the audit {@link #isBlocked}, so the queue exceeds the bound only by the calls in flight.
  */
 public final class AuditLog implements AutoCloseable {
     /** The call of a line that reports dropped records. */
@@ -114,7 +114,9 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** As {@link #add(AuditRecord)}. Then responds: at once or, with {@code --audit-sync}, after the line is durable. */
+    /**
+     * As {@link #add(AuditRecord)}. Then responds: at once or, with {@code --audit-sync}, after the line is durable.
+     */
     public void add(AuditRecord record, Runnable respond) {
         if (settings.sync() && records(record.client(), record.action())) {
             enqueue(record, respond);
