@@ -26,9 +26,14 @@
         <include>LICENSE</include>
         <include>*.md</include>
         <include>docs/**</include>
-        <!-- A page of the documents names it. -->
+        <!-- The documents link to these. -->
         <include>server/THREADS.md</include>
+        <include>proto/src/main/proto/cairn/*.proto</include>
+        <include>examples/**</include>
       </includes>
+      <excludes>
+        <exclude>**/target/**</exclude>
+      </excludes>
     </fileSet>
     <fileSet>
       <directory>${project.basedir}</directory>
