@@ -16,7 +16,23 @@
     <test.jvm.memory>-Xmx2g</test.jvm.memory>
   </properties>
 
+  
   <dependencies>
+    <dependency>
+      <!-- The tests run the distribution, so a parallel build must finish it first. -->
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-deploy</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-server</artifactId>
