@@ -48,6 +48,7 @@ class FailPointCrashTest {
             FailPoint.RAFT_BEFORE_FOLLOWER_SEND,
             FailPoint.RAFT_BEFORE_SAVE_SNAP,
             FailPoint.RAFT_AFTER_SAVE_SNAP,
+            FailPoint.RAFT_AFTER_WAL_RELEASE,
             FailPoint.RAFT_BEFORE_APPLY_SNAP,
             FailPoint.RAFT_AFTER_APPLY_SNAP,
             FailPoint.APPLY_BEFORE_OPEN_SNAPSHOT,

@@ -158,7 +158,7 @@ public final class LogLoop implements Duty {
         FailPoint.RAFT_BEFORE_WAL_SAVE_SNAPHOT.hit();
         wal.saveSnapshot(mark.snapshot());
         recordedIndex = mark.snapshot().index();
-        release();
+        wal.release(recordedIndex);
         mark.done().run();
     }
 
@@ -179,14 +179,10 @@ public final class LogLoop implements Duty {
         wal.append(message.entries(), latest);
         written = latest;
         wal.sync();
-        release();
-        onDurable.accept(message);
-    }
-
-    /** Releases the segments before the newest snapshot, which a start does not read. */
-    private void release() throws IOException {
         wal.release(recordedIndex);
         FailPoint.RAFT_AFTER_WAL_RELEASE.hit();
+
+        onDurable.accept(message);
     }
 
     private void gather(Message message) throws IOException {
