@@ -111,6 +111,10 @@ final class Subjects {
         } else if (type == 18 && random.nextInt(30) != 0) {
             type = 19;
         }
+        if (type == BMP && !text.codePoints().allMatch(Character::isBmpCodePoint)) {
+            // The JDK cannot load a certificate with surrogates in a BMPString, so the test could not present it.
+            type = 12;
+        }
         byte[] content = text.getBytes(
                 type == BMP
                         ? StandardCharsets.UTF_16BE
