@@ -64,11 +64,6 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
         return new DeferredAnswer(response, response.getHeader().getRevision(), composer);
     }
 
-    /** The response without the deferred key-values. */
-    public MessageLite outline() {
-        return outline;
-    }
-
     /** As above, for a deletion. */
     static MessageLite of(DeleteRangeResponse response, Map<MessageLite, DeferredRange> deferred) {
         DeferredRange previous = deferred.get(response);
@@ -152,6 +147,11 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
                 }
             }
         }
+    }
+
+    /** The response without the deferred key-values. */
+    public MessageLite outline() {
+        return outline;
     }
 
     /** The revision for the header. */

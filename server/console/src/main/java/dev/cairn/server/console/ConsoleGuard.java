@@ -44,7 +44,7 @@ final class ConsoleGuard {
             return HttpAnswer.plain(
                     404, "the console is served on loopback only; start with --console=read or --console=write\n");
         }
-        // Unasked, the console opens nothing that the gateway keeps shut, such as the rights of a proxy's certificate.
+        // By default the console allows no more than the gateway, which does not accept a certificate as a login.
         if (localOnly && (!gateway || hasCertificate(request))) {
             return HttpAnswer.plain(
                     404, "with client certificates or without the JSON gateway, the console needs --console=read\n");

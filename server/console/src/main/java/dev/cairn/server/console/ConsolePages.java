@@ -110,17 +110,22 @@ public final class ConsolePages implements HttpHandler {
 
     private CompletionStage<HttpAnswer> route(HttpRequest request) {
         String path = request.path().substring(PREFIX.length());
-        HttpAnswer answer = guard.refusal(request);
-        if (answer == null && path.startsWith(API)) {
-            String call = path.substring(API.length());
-            answer = refusalOfCall(request, call);
-            if (answer == null) {
-                return gateway.handle(request.withPath(Gateway.PREFIX + call));
-            }
-        } else if (answer == null) {
-            answer = request.method().equals("GET") ? file(path.isEmpty() ? "index.html" : path) : HttpAnswer.onlyGet();
+        HttpAnswer refusal = guard.refusal(request);
+        if (refusal != null) {
+            return CompletableFuture.completedFuture(refusal);
         }
-        return CompletableFuture.completedFuture(answer);
+        if (path.startsWith(API)) {
+            return forward(request, path.substring(API.length()));
+        }
+        return CompletableFuture.completedFuture(
+                request.method().equals("GET") ? file(path.isEmpty() ? "index.html" : path) : HttpAnswer.onlyGet());
+    }
+
+    private CompletionStage<HttpAnswer> forward(HttpRequest request, String call) {
+        HttpAnswer refusal = refusalOfCall(request, call);
+        return refusal == null
+                ? gateway.handle(request.withPath(Gateway.PREFIX + call))
+                : CompletableFuture.completedFuture(refusal);
     }
 
     private @Nullable HttpAnswer refusalOfCall(HttpRequest request, String call) {

@@ -25,7 +25,7 @@ const SIMPLIFIED = {
   "meta.v1.FieldsV1": (message) => embeddedJson(Object.values(message)[0]),
   "runtime.RawExtension": (message) => embeddedJson(Object.values(message)[0]),
   "resource.Quantity": (message) => message.string,
-  
+
   "intstr.IntOrString": (message) => (message.type ? message.strVal : message.intVal),
 };
 
@@ -97,7 +97,7 @@ function value(content, type) {
     return type === "string" ? text(content) : btoa(content);
   }
   const decoded = message(content, type);
-    if (/\.(Extra|Attestation)Value$/.test(type)) {
+  if (/\.(Extra|Attestation)Value$/.test(type)) {
     return decoded.items;
   }
   return type in SIMPLIFIED ? SIMPLIFIED[type](decoded) : decoded;

@@ -3,7 +3,6 @@ package dev.cairn.server.rpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.Message;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
@@ -139,7 +138,7 @@ final class AuditedActions {
                     keys.add(keys(
                             operation, bytes, end == null ? ByteString.EMPTY : (ByteString) message.getField(end)));
                 } else if (name.equals("prefix") || name.equals("name")) {
-                    keys.add(new AuditRecord.Keys(operation, KeyRange.ofPrefix(copy(bytes))));
+                    keys.add(new AuditRecord.Keys(operation, KeyRange.ofPrefix(KeyRange.owned(bytes))));
                 }
             } else if (value instanceof Message nested && NESTED.contains(name)) {
                 addFields(nested, operation, keys, subject);
@@ -187,12 +186,7 @@ final class AuditedActions {
     }
 
     private static AuditRecord.Keys keys(String operation, ByteString key, ByteString end) {
-        return new AuditRecord.Keys(operation, KeyRange.of(copy(key), copy(end)));
-    }
-
-    /** A key may share its array with the value. */
-    private static ByteString copy(ByteString key) {
-        return key.isEmpty() ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(key.toByteArray());
+        return new AuditRecord.Keys(operation, KeyRange.of(KeyRange.owned(key), KeyRange.owned(end)));
     }
 
     private static @Nullable Object outline(@Nullable Object response) {

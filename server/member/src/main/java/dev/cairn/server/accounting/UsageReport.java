@@ -163,8 +163,7 @@ public final class UsageReport implements SpaceScan.Visitor {
         for (ByteString prefix : grouping.apply(key)) {
             PrefixUsage.Builder group = groups.get(prefix);
             if (group == null && groupsBytes < GROUPS_BYTES_MAX) {
-                // A copy, which does not keep the whole key in memory.
-                group = PrefixUsage.newBuilder().setPrefix(ByteString.copyFrom(prefix.toByteArray()));
+                group = PrefixUsage.newBuilder().setPrefix(KeyRange.owned(prefix));
                 groups.put(group.getPrefix(), group);
                 groupsBytes += prefix.size() + GROUP_OVERHEAD_BYTES;
             }

@@ -1,6 +1,7 @@
 package dev.cairn.server.v2.admin;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.authpb.Permission;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,7 @@ final class PathPermissions {
         if (permission.getRangeEnd().isEmpty()) {
             return path.endsWith("*") ? null : path;
         }
-        return permission.getRangeEnd().equals(endOfPrefix(key)) ? path + "*" : null;
+        return permission.getRangeEnd().equals(KeyRange.ofPrefix(key).rangeEnd()) ? path + "*" : null;
     }
 
     /** The v3 permission for each pattern. */
@@ -78,22 +79,7 @@ final class PathPermissions {
         return Permission.newBuilder()
                 .setPermType(type)
                 .setKey(key)
-                .setRangeEnd(many ? endOfPrefix(key) : ByteString.EMPTY)
+                .setRangeEnd(many ? KeyRange.ofPrefix(key).rangeEnd() : ByteString.EMPTY)
                 .build();
-    }
-
-    /**
-     * The first key after all keys that begin with this one. It exists because the prefix begins with a byte below
-     * 0xff.
-     */
-    private static ByteString endOfPrefix(ByteString key) {
-        byte[] end = key.toByteArray();
-        for (int i = end.length - 1; i >= 0; i--) {
-            if (end[i] != (byte) 0xff) {
-                end[i]++;
-                return ByteString.copyFrom(end, 0, i + 1);
-            }
-        }
-        return ByteString.copyFrom(new byte[] {0});
     }
 }
