@@ -16,7 +16,6 @@
     <test.jvm.memory>-Xmx2g</test.jvm.memory>
   </properties>
 
-  
   <dependencies>
     <dependency>
       <!-- The tests run the distribution, so a parallel build must finish it first. -->
@@ -32,7 +31,6 @@
         </exclusion>
       </exclusions>
     </dependency>
-
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-server</artifactId>
