@@ -104,6 +104,9 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
 
     // Keep-alive, and the limit on the client's pings.
     private final PingGuard pings;
+    private final BandwidthProbes probes = new BandwidthProbes(
+            () -> writer().ping(BandwidthProbes.PAYLOAD, true),
+            task -> eventLoop().schedule(() -> run(task), BandwidthProbes.DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS));
     private @Nullable Future<?> timer;
     private long lastReadNanos;
 
@@ -696,7 +699,11 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
             if (pings.isTooMany(!streams.isEmpty(), System.nanoTime())) {
                 throw Http2ProtocolException.ofConnection(Http2.ENHANCE_YOUR_CALM, "too_many_pings");
             }
-            writer().ping(payload, true);
+            if (payload == BandwidthProbes.PAYLOAD) {
+                probes.onProbe();
+            } else {
+                writer().ping(payload, true);
+            }
         } else if (payload == DRAIN_PING && draining) {
             refuseNewStreams();
         }
@@ -755,6 +762,7 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
     /** Begins a DATA frame. The caller must write its bytes to the returned buffer. */
     ByteBuf beginData(int id, int bytes) {
         pings.reset();
+        probes.beforeData(bytes);
         return writer().data(id, bytes);
     }
 

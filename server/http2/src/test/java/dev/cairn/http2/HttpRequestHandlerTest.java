@@ -215,4 +215,12 @@ class HttpRequestHandlerTest {
             }
         }
     }
+
+    @Test
+    void shouldAcknowledgeABandwidthProbeOnAnIdleConnection() throws IOException {
+        try (RawClient client = client()) {
+            client.frame(Http2.PING, 0, 0, 2, 4, 16, 16, 9, 14, 7, 7);
+            assertThat(client.await(Http2.PING)).isEqualTo("0:%016x".formatted(BandwidthProbes.PAYLOAD));
+        }
+    }
 }
