@@ -27,7 +27,10 @@ import java.util.function.BooleanSupplier;
  * in use.
  */
 final class SegmentFile implements AutoCloseable {
-    private static final int ZEROS_BYTES = 1 << 20;
+    /** Linux caches a file in pieces as long as the first write, and each sync examines a whole piece. */
+    private static final int ZEROS_BYTES = 32 << 10;
+
+    private static final int BYTES_PER_SYNC = 1 << 20;
     private static final ByteBuffer ZEROS =
             ByteBuffer.allocateDirect(ZEROS_BYTES).asReadOnlyBuffer();
 
@@ -140,14 +143,13 @@ final class SegmentFile implements AutoCloseable {
 
     private boolean fillPiece(long end) throws IOException {
         synchronized (fillLock) {
-            int bytes = (int) Math.min(ZEROS_BYTES, end - filled);
+            int bytes = (int) Math.min(BYTES_PER_SYNC, end - filled);
             if (bytes <= 0) {
                 return false;
             }
             long start = filled;
-            ByteBuffer zeros = ZEROS.duplicate().limit(bytes);
-            while (zeros.hasRemaining()) {
-                fillChannel.write(zeros, start + zeros.position());
+            for (int done = 0; done < bytes; ) {
+                done += fillChannel.write(ZEROS.slice(0, Math.min(ZEROS_BYTES, bytes - done)), start + done);
             }
             filled = start + bytes;
             return true;
