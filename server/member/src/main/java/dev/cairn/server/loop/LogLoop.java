@@ -55,6 +55,7 @@ public final class LogLoop implements Duty {
     private long gatheredBytes;
     private HardState written;
     private HardState latest;
+    private volatile long advancedCommit;
     private volatile long busySinceNanos;
     private volatile boolean busy;
 
@@ -80,6 +81,14 @@ public final class LogLoop implements Duty {
     /** Writes the entries, hard state and snapshot of a storage message. Raft loop only. */
     void append(Message message) {
         inbox.put(new Append(message));
+    }
+
+    /**
+     * Sets the commit index for the next write, without waking this loop. Raft loop only, and only while all its
+     * appends are durable: a commit index must not be written before its entries.
+     */
+    void advanceCommit(long commit) {
+        advancedCommit = commit;
     }
 
     /**
@@ -208,8 +217,16 @@ public final class LogLoop implements Duty {
         }
     }
 
+    private void takeAdvancedCommit() {
+        long commit = advancedCommit;
+        if (commit > latest.commit()) {
+            latest = new HardState(latest.term(), latest.vote(), commit);
+        }
+    }
+
     /** Makes the current batch durable and reports it. */
     private void write() throws IOException {
+        takeAdvancedCommit();
         boolean voted = latest.term() != written.term() || latest.vote() != written.vote();
         if (!entries.isEmpty() || voted) {
             FailPoint.RAFT_BEFORE_SAVE.hit();
@@ -227,6 +244,7 @@ public final class LogLoop implements Duty {
     }
 
     private void writeHardState() throws IOException {
+        takeAdvancedCommit();
         if (!latest.equals(written)) {
             wal.append(List.of(), latest);
             written = latest;

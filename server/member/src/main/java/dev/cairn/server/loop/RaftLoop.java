@@ -24,13 +24,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The only owner of the Raft core. Each round first processes the input (responses of the log and apply loops,
  * messages, ticks, proposals, reads). Then it distributes the output of the core: entries to the log, committed entries
  * to the apply loop, messages to the peers.
  *
- * <p>Confined to its thread. It never blocks and never accesses a file, so heartbeats never wait for an append: a slow
+ * <p>Run by one thread at a time. It never blocks or accesses a file, so heartbeats never wait for an append: a slow
  * disk delays only {@link LogLoop} and its responses. (A member that is alone in its cluster has no peers that need
  * heartbeats, and runs all three loops on one thread.)
  *
@@ -79,6 +80,12 @@ public final class RaftLoop implements Duty {
      * after it. Bounded by what a leader sends without a response.
      */
     private final Queue<Message> unreported = new ArrayDeque<>();
+
+    /** The number of appends that the log has not reported as durable. */
+    private int pendingAppends;
+
+    /** The last append response that was sent to a leader. */
+    private @Nullable Message lastAcknowledgement;
 
     /** Proposals that the core has refused. They are repeated with the next tick or the next leader. */
     private List<ByteString> refusedProposals = List.of();
@@ -182,6 +189,7 @@ public final class RaftLoop implements Duty {
      * snapshot for the end of the log.
      */
     private void onDurable(Message append) {
+        pendingAppends--;
         Snapshot snapshot = append.snapshot();
         if (snapshot != null) {
             restoreMemory(snapshot.metadata());
@@ -335,11 +343,34 @@ public final class RaftLoop implements Duty {
             parts.peers().send(ready.messages());
         }
         if (ready.storageAppend() != null) {
-            parts.log().append(ready.storageAppend());
+            persist(ready.storageAppend(), ready.mustSync());
         }
         if (ready.storageApply() != null) {
             parts.apply().submit(ready.storageApply());
         }
+    }
+
+    /** Passes an append to the log, unless it has nothing to sync and no earlier append to wait for. */
+    private void persist(Message append, boolean mustSync) {
+        if (mustSync || append.snapshot() != null || pendingAppends > 0 || !unreported.isEmpty()) {
+            pendingAppends++;
+            parts.log().append(append);
+            return;
+        }
+        parts.log().advanceCommit(hardState.commit());
+        if (!onlyConfirmsCommit(append)) {
+            respond(append);
+        }
+    }
+
+    /**
+     * Whether the only response to a new commit index repeats the last acknowledgement, which tells the leader nothing.
+     * If that one was lost, the leader asks again after a heartbeat, with the same commit index.
+     */
+    private boolean onlyConfirmsCommit(Message append) {
+        return append.commit() != 0
+                && append.responses().size() == 1
+                && append.responses().get(0).equals(lastAcknowledgement);
     }
 
     private static long lastIndex(Message batch) {
@@ -354,6 +385,9 @@ public final class RaftLoop implements Duty {
                 raft.step(response);
             } else {
                 toPeers.add(response);
+                if (response.type() == MessageType.APP_RESP && !response.reject()) {
+                    lastAcknowledgement = response;
+                }
             }
         }
         if (!toPeers.isEmpty()) {

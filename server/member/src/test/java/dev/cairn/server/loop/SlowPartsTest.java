@@ -32,6 +32,7 @@ import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
 import dev.cairn.wal.WalOptions;
+import dev.cairn.wal.WalReader;
 import dev.cairn.wal.WalWriter;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -188,13 +189,70 @@ class SlowPartsTest {
         assertThat(log.queue().size()).isZero();
     }
 
-    /** Sends an entry that is already committed, and returns the last index of the log after it was written. */
-    private long lead(long index, ByteString request) throws IOException {
-        inbox.deliver(Message.builder(MessageType.APP)
+    @Test
+    void shouldNeitherSyncNorAcknowledgeANewCommitIndex() throws IOException {
+        sendUncommittedEntry();
+        settle();
+        sendCommitIndex();
+        assertThat(log.queue().size()).isZero();
+        settle();
+        assertThat(apply.appliedIndex()).isEqualTo(2);
+        assertThat(sent).extracting(Message::index).containsExactly(2L);
+
+        // A leader that has missed the acknowledgement asks again.
+        sendCommitIndex();
+        assertThat(sent).extracting(Message::index).containsExactly(2L, 2L);
+    }
+
+    @Test
+    void shouldWriteTheCommitIndexBeforeASnapshotRecord() throws IOException {
+        sendUncommittedEntry();
+        settle();
+        sendCommitIndex();
+        log.markSnapshot(new SnapshotMetadata(ConfState.ofVoters(MEMBER, LEADER), 2, TERM), () -> {});
+        settle();
+        wal.close();
+
+        assertThat(WalReader.validSnapshots(directory.resolve("wal")))
+                .extracting(SnapshotMetadata::index)
+                .contains(2L);
+    }
+
+    @Test
+    void shouldNotAcknowledgeAnEmptyAppendWhileEntriesArePending() throws IOException {
+        sendUncommittedEntry();
+        sendCommitIndex();
+        sendCommitIndex();
+        assertThat(sent).isEmpty();
+
+        settle();
+        assertThat(sent).extracting(Message::index).containsOnly(2L);
+    }
+
+    private void sendUncommittedEntry() {
+        inbox.deliver(appendAfter(1)
+                .entries(List.of(new Entry(TERM, 2, EntryType.NORMAL, SMALL)))
+                .commit(1)
+                .build());
+        raft.doWork(now);
+    }
+
+    private void sendCommitIndex() {
+        inbox.deliver(appendAfter(2).commit(2).build());
+        raft.doWork(now);
+    }
+
+    private static Message.Builder appendAfter(long index) {
+        return Message.builder(MessageType.APP)
                 .from(LEADER)
                 .to(MEMBER)
                 .term(TERM)
-                .log(index == 2 ? 1 : TERM, index - 1)
+                .log(index == 1 ? 1 : TERM, index);
+    }
+
+    /** Sends an entry that is already committed, and returns the last index of the log after it was written. */
+    private long lead(long index, ByteString request) throws IOException {
+        inbox.deliver(appendAfter(index - 1)
                 .entries(List.of(new Entry(TERM, index, EntryType.NORMAL, request)))
                 .commit(index)
                 .build());
