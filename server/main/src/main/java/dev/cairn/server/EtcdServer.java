@@ -523,12 +523,17 @@ public final class EtcdServer implements AutoCloseable {
 
         InProcess(EventLoops network) {
             this.network = network;
-            wakeRaft = network.oncePerPoll(loops::wakeRaft);
+            wakeRaft = network.oncePerPoll(loops::runRaft, loops::wakeRaft);
         }
 
         @Override
         public void wakeRaft() {
             wakeRaft.run();
+        }
+
+        @Override
+        public void runRaft() {
+            loops.runRaft();
         }
 
         @Override

@@ -151,7 +151,7 @@ final class MemberCore {
         status.useClock(clock);
         ids = new RequestIds(memberId, wallClockMillis);
         timeoutMillis = REQUEST_TIMEOUT_MILLIS + 2 * config.electionTimeoutMillis();
-        inbox = new RaftInbox(environment::wakeRaft);
+        inbox = new RaftInbox(environment::wakeRaft, environment::runRaft);
         LogPins logPins = new LogPins();
         incoming = environment.incoming(instruments);
         OutgoingSnapshots outgoing =

@@ -25,6 +25,11 @@ import org.jspecify.annotations.Nullable;
 public interface MemberEnvironment {
     void wakeRaft();
 
+    /** Like {@link #wakeRaft}, but may run the loop on the calling thread, which must hold no lock. */
+    default void runRaft() {
+        wakeRaft();
+    }
+
     void wakeLog();
 
     void wakeApply();

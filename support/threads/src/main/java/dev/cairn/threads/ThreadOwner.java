@@ -50,6 +50,11 @@ public final class ThreadOwner {
         pause = end;
     }
 
+    public boolean isPaused() {
+        CompletableFuture<Void> end = pause;
+        return end != null && !end.isDone();
+    }
+
     /** Blocks during a pause. Loops call it between two rounds, where they hold no lock. */
     public void pausePoint() {
         CompletableFuture<Void> end = pause;

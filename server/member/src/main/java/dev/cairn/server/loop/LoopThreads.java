@@ -2,15 +2,18 @@ package dev.cairn.server.loop;
 
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.DutyThread;
+import dev.cairn.server.thread.SharedDuty;
 import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Assigns the Raft, log and apply loops to threads. A member that is alone in its cluster runs all three on one thread:
  * there is no peer that needs heartbeats while the disk syncs, and each batch saves two hand-overs between threads. As
  * soon as there is another member, each loop has its own thread, so that the Raft loop never waits for the disk.
+ * Threads that bring input then mostly run the Raft loop themselves ({@link #runRaft}).
  *
  * <p><b>Moving to separate threads</b> happens at most once in a run. A member that becomes the only one again returns
  * to one thread with its next start. The common thread makes the change between two rounds, when none of the loops is
@@ -23,11 +26,14 @@ import java.util.function.BooleanSupplier;
  * <p>One thread starts and stops the loops; any thread may wake them.
  */
 public final class LoopThreads {
+    private final ThreadOwner threads;
     private final DutyThread raft;
     private final DutyThread log;
     private final DutyThread apply;
     private final BooleanSupplier alone;
-    private volatile boolean separated;
+
+    /** Null until the loops have separate threads. */
+    private volatile @Nullable SharedDuty sharedRaft;
 
     /**
      * @param alone whether this is the only member of the cluster, according to the configuration that the Raft loop
@@ -35,6 +41,7 @@ public final class LoopThreads {
      * @param onFailure receives the thread's name and the exception that a loop has thrown
      */
     public LoopThreads(ThreadOwner threads, BooleanSupplier alone, BiConsumer<String, Throwable> onFailure) {
+        this.threads = threads;
         this.alone = alone;
         raft = new DutyThread(threads, "etcd-raft", onFailure);
         log = new DutyThread(threads, "etcd-log", onFailure);
@@ -46,10 +53,30 @@ public final class LoopThreads {
         if (together) {
             raft.start(List.of(raftLoop, logLoop, applyLoop, new Separation(raftLoop, logLoop, applyLoop)));
         } else {
-            separated = true;
-            log.start(List.of(logLoop));
-            apply.start(List.of(applyLoop));
-            raft.start(List.of(raftLoop));
+            raft.start(separate(raftLoop, logLoop, applyLoop));
+        }
+    }
+
+    /** Starts the threads of the log and apply loops. Returns the duties that remain for the Raft loop's thread. */
+    private List<Duty> separate(Duty raftLoop, Duty logLoop, Duty applyLoop) {
+        SharedDuty shared = new SharedDuty(raftLoop, raft::wake);
+        sharedRaft = shared;
+        log.start(List.of(logLoop));
+        apply.start(List.of(applyLoop));
+        return List.of(shared);
+    }
+
+    private boolean isSeparated() {
+        return sharedRaft != null;
+    }
+
+    /** Like {@link #wakeRaft}, but in a cluster the caller runs the loop if it is free. It must hold no lock. */
+    public void runRaft() {
+        SharedDuty shared = sharedRaft;
+        if (shared == null || threads.isPaused()) {
+            raft.wake();
+        } else {
+            shared.runOnCaller();
         }
     }
 
@@ -58,17 +85,17 @@ public final class LoopThreads {
     }
 
     public void wakeLog() {
-        (separated ? log : raft).wake();
+        (isSeparated() ? log : raft).wake();
     }
 
     public void wakeApply() {
-        (separated ? apply : raft).wake();
+        (isSeparated() ? apply : raft).wake();
     }
 
     /** Stops the Raft loop first. The log and apply loops then finish the work that it has given them. */
     public void stop() {
         raft.stop();
-        if (separated) {
+        if (isSeparated()) {
             log.stop();
             apply.stop();
         }
@@ -94,12 +121,9 @@ public final class LoopThreads {
             if (alone.getAsBoolean()) {
                 return 0;
             }
-            raft.keep(List.of(raftLoop));
             logLoop.onHandOver();
             applyLoop.onHandOver();
-            separated = true;
-            log.start(List.of(logLoop));
-            apply.start(List.of(applyLoop));
+            raft.keep(separate(raftLoop, logLoop, applyLoop));
             return 1;
         }
     }

@@ -44,9 +44,14 @@ public final class RaftInbox {
 
     /** @param wake wakes the thread of the Raft loop */
     public RaftInbox(Runnable wake) {
+        this(wake, wake);
+    }
+
+    /** @param onAnswer used instead of {@code wake} after answers of the log and apply loops, which hold no lock */
+    public RaftInbox(Runnable wake, Runnable onAnswer) {
         this.wake = wake;
         messages = new Mailbox<>(MESSAGES_MAX, HeapShare.QUEUE_BYTES_MAX, HeapShare::bytesOf, wake);
-        answers = new Mailbox<>(Integer.MAX_VALUE, Long.MAX_VALUE, answer -> 1, wake);
+        answers = new Mailbox<>(Integer.MAX_VALUE, Long.MAX_VALUE, answer -> 1, onAnswer);
     }
 
     /** Asks the Raft loop to pass this many ticks to the core at once, if it knows no leader then. */

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.Mailbox;
 import dev.cairn.threads.ThreadOwner;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,8 +25,9 @@ import org.junit.jupiter.api.Timeout;
 class LoopThreadsTest {
     private final AtomicBoolean alone = new AtomicBoolean(true);
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private final ThreadOwner owner = new ThreadOwner();
     private final LoopThreads threads =
-            new LoopThreads(new ThreadOwner(), alone::get, (thread, cause) -> failure.compareAndSet(null, cause));
+            new LoopThreads(owner, alone::get, (thread, cause) -> failure.compareAndSet(null, cause));
 
     /** Counts the items that it takes and records the thread that runs it. */
     private static final class Counting implements Duty {
@@ -123,6 +126,41 @@ class LoopThreadsTest {
         producer.join();
         // There are no more wake-ups now, so a lost one would leave items in the queues.
         until(() -> log.taken.get() == offered && apply.taken.get() == offered);
+        threads.stop();
+        assertThat(failure.get()).isNull();
+    }
+
+    @Test
+    void shouldRunTheRaftLoopOnCallersExceptDuringAPause() {
+        Thread caller = Thread.currentThread();
+        AtomicInteger turnsHere = new AtomicInteger();
+        Duty observing = now -> {
+            turnsHere.addAndGet(Thread.currentThread() == caller ? 1 : 0);
+            return 0;
+        };
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        owner.pauseUntil(resumed);
+        threads.start(observing, log, apply, false);
+        threads.runRaft();
+        assertThat(turnsHere).hasValue(0);
+
+        resumed.complete(null);
+        until(() -> {
+            threads.runRaft();
+            return turnsHere.get() > 0;
+        });
+        threads.stop();
+    }
+
+    @Test
+    void shouldNotLoseWorkWhenCallersCompeteForTheRaftLoop() {
+        Counting shared = new Counting(threads::runRaft);
+        threads.start(shared, log, apply, false);
+        for (int round = 1; round <= 500; round++) {
+            IntStream.range(0, 1000).parallel().forEach(shared.inbox::put);
+            int offered = round * 1000;
+            until(() -> shared.taken.get() == offered);
+        }
         threads.stop();
         assertThat(failure.get()).isNull();
     }

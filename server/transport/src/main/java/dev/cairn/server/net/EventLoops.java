@@ -116,10 +116,10 @@ public final class EventLoops implements AutoCloseable {
     /**
      * Returns an action that runs the given one less often: when event loops call it, it runs once after all sockets of
      * the current poll have been read. So a thread that the action wakes is woken once per poll and not once per
-     * socket. On other threads it runs at once.
+     * socket. Other threads run {@code elsewhere} instead, at once.
      */
-    public Runnable oncePerPoll(Runnable action) {
-        return new OncePerPoll(group, action);
+    public Runnable oncePerPoll(Runnable action, Runnable elsewhere) {
+        return new OncePerPoll(group, action, elsewhere);
     }
 
     /** The channel class for outgoing TCP connections. */

@@ -8,15 +8,17 @@ import java.util.concurrent.RejectedExecutionException;
 
 /**
  * An action that the event loops of a group postpone until they have read all sockets of the current poll, and then run
- * once. An event loop runs its tasks after its sockets, so submitting a task is enough. Other threads run the action at
- * once. Thread-safe, if the action is.
+ * once. An event loop runs its tasks after its sockets, so submitting a task is enough. Other threads run a second
+ * action instead, at once. Thread-safe, if the actions are.
  */
 final class OncePerPoll implements Runnable {
     private final List<OfLoop> loops = new ArrayList<>();
     private final Runnable action;
+    private final Runnable elsewhere;
 
-    OncePerPoll(EventExecutorGroup group, Runnable action) {
+    OncePerPoll(EventExecutorGroup group, Runnable action, Runnable elsewhere) {
         this.action = action;
+        this.elsewhere = elsewhere;
         group.forEach(loop -> loops.add(new OfLoop(loop)));
     }
 
@@ -28,7 +30,7 @@ final class OncePerPoll implements Runnable {
                 return;
             }
         }
-        action.run();
+        elsewhere.run();
     }
 
     /** The pending request of one event loop. Confined to that loop. */
@@ -49,7 +51,7 @@ final class OncePerPoll implements Runnable {
                 submitted = true;
             } catch (RejectedExecutionException e) {
                 // The loop is shutting down and runs no further task.
-                action.run();
+                elsewhere.run();
             }
         }
 

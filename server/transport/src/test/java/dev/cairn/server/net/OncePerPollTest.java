@@ -20,7 +20,7 @@ class OncePerPollTest {
 
     private final MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final AtomicInteger runs = new AtomicInteger();
-    private final OncePerPoll once = new OncePerPoll(group, runs::incrementAndGet);
+    private final OncePerPoll once = new OncePerPoll(group, runs::incrementAndGet, runs::incrementAndGet);
 
     @AfterEach
     void stop() {
@@ -28,9 +28,10 @@ class OncePerPollTest {
     }
 
     @Test
-    void shouldRunAtOnceOnOtherThreads() {
-        once.run();
-        once.run();
+    void shouldRunTheSecondActionAtOnceOnOtherThreads() {
+        Runnable either = new OncePerPoll(group, runs::decrementAndGet, runs::incrementAndGet);
+        either.run();
+        either.run();
         assertThat(runs).hasValue(2);
     }
 
