@@ -23,8 +23,9 @@ record BytesWritten(Heading heading, int keys) implements Scenario {
                     (inOrder ? "in order, " : "random, ") + clients + (clients == 1 ? " client" : " clients"), "B/op");
         }
 
-        int puts() {
-            return clients == 1 ? 10_000 : 200_000;
+        /** The random load has a put for each key, because it also pays for what filling the store has put off. */
+        int puts(int keys) {
+            return clients == 1 ? 10_000 : Math.max(200_000, inOrder ? 0 : keys);
         }
     }
 
@@ -35,7 +36,7 @@ record BytesWritten(Heading heading, int keys) implements Scenario {
 
     @Override
     public double seconds(Plan plan) {
-        return Plan.AROUND_SECONDS + Preload.seconds(plan.count(keys)) + 50.0 / plan.share();
+        return Plan.AROUND_SECONDS + Preload.seconds(plan.count(keys)) + (40 + keys / 20_000.0) / plan.share();
     }
 
     @Override
@@ -56,7 +57,7 @@ record BytesWritten(Heading heading, int keys) implements Scenario {
                         "--val-size=" + Keys.VALUE_BYTES,
                         "--key-space-size=" + count,
                         "--sequential-keys=" + load.inOrder());
-                int puts = Math.max(load.clients(), run.plan().count(load.puts()));
+                int puts = Math.max(load.clients(), run.plan().count(load.puts(keys)));
                 double before = members.bytesWritten();
                 run.closedLoop(members, command, load.clients(), Math.max(1, load.clients() / 10), puts);
                 if (load.equals(LOADS.get(LOADS.size() - 1))) {
