@@ -2,8 +2,10 @@ package dev.cairn.it.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -153,6 +156,19 @@ class FailPointCrashTest {
     private static void shouldHaveDiedAt(ServerProcess server, FailPoint point) {
         assertThat(server.awaitEnd(END_LIMIT)).as("exit code").isEqualTo(EXIT_PANIC);
         assertThat(server.logTail()).contains("panic: failpoint panic: " + point.etcdName());
+    }
+
+    @Test
+    void shouldNotTakeItsOwnSnapshotForOneFromALeader() {
+        try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory, "--snapshot-count=1")
+                .withFailPoints()
+                .startWith(IN_COMPANY.stream()
+                        .map(point -> point.etcdName() + "=panic")
+                        .collect(Collectors.joining(";")))) {
+            server.start();
+            await().atMost(END_LIMIT).until(() -> server.logTail().contains("saved snapshot to disk"));
+            Command.run(Command.etcdctl(server, "put", "k", "v"), END_LIMIT).success();
+        }
     }
 
     @Test
