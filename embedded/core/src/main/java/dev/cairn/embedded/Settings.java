@@ -2,6 +2,7 @@ package dev.cairn.embedded;
 
 import dev.cairn.server.apply.Quota;
 import dev.cairn.server.config.CommandLine;
+import dev.cairn.server.config.GoSyntax;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.virtual.MemoryDisk;
@@ -11,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -132,8 +132,7 @@ record Settings(List<Map<String, String>> options, @Nullable Path dataDirectory,
 
     private String scheme(int member, String prefix) {
         Map<String, String> given = options.get(member);
-        boolean automatic = Set.of("1", "t", "true")
-                .contains(given.getOrDefault(prefix + "auto-tls", "").toLowerCase(Locale.ROOT));
+        boolean automatic = GoSyntax.isTrue(given.getOrDefault(prefix + "auto-tls", ""));
         return automatic || !given.getOrDefault(prefix + "cert-file", "").isEmpty() ? "https://" : "http://";
     }
 

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,6 +71,21 @@ class ConsoleCertificateTest {
                             "--cert=" + certificate,
                             "--key=" + key)
                     .success();
+            Map<String, String> variables = Map.of(
+                    "ETCDCTL_ENDPOINTS",
+                    origin,
+                    "ETCDCTL_INSECURE_SKIP_TLS_VERIFY",
+                    "1",
+                    "ETCDCTL_CERT",
+                    certificate.toString(),
+                    "ETCDCTL_KEY",
+                    key.toString());
+            List<String> list =
+                    List.of(Programs.ours().resolveSibling("etcdutl").toString(), "quota", "list");
+            assertThat(Command.start(list, variables, directory)
+                            .await(Duration.ofMinutes(1))
+                            .out())
+                    .contains("/a/");
             assertThat(client.send(identity, HttpResponse.BodyHandlers.ofString())
                             .body())
                     .contains("\"user\":\"root\"");

@@ -42,7 +42,7 @@ final class ClusterConnection {
     private String key = variable("KEY");
 
     @Option(names = "--insecure-skip-tls-verify", description = "Accept any certificate of a member.")
-    private boolean trustsAll = Boolean.parseBoolean(variable("INSECURE_SKIP_TLS_VERIFY"));
+    private boolean trustsAll = GoSyntax.isTrue(variable("INSECURE_SKIP_TLS_VERIFY"));
 
     @Option(names = "--user", paramLabel = "NAME[:PASSWORD]", description = "User; asks for a missing password.")
     private String user = variable("USER");

@@ -32,6 +32,15 @@ public final class GoSyntax {
         };
     }
 
+    /** Like {@link #bool}, but empty and invalid texts are false. */
+    public static boolean isTrue(String text) {
+        try {
+            return bool(text);
+        } catch (ConfigException e) {
+            return false;
+        }
+    }
+
     /**
      * An unsigned 64-bit number. Values above {@link Long#MAX_VALUE} are valid and returned as {@link Long#MAX_VALUE}:
      * no option distinguishes limits of that size.
