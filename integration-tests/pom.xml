@@ -14,6 +14,7 @@
   <properties>
     <!-- One JVM goes through most of the classes, and ledgers and logs of servers are large. -->
     <test.jvm.memory>-Xmx2g</test.jvm.memory>
+    <cairn.suite.skip>false</cairn.suite.skip>
   </properties>
 
   <dependencies>
@@ -111,6 +112,7 @@
             </goals>
             <configuration>
               <groups>suite</groups>
+              <skip>${cairn.suite.skip}</skip>
             </configuration>
           </execution>
         </executions>
