@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Complete revisions</h2>
  *
- * Events are appended one by one, and the executor may run in between. It takes only complete revisions. These are the
- * revisions up to {@code next - 1} and, for a LIVE watcher, also those up to the published revision. The publisher sets
- * the published revision after it has appended the revision's last event, so the executor reads the published revision
- * before it takes the lock.
+ * Events are appended one by one, and the executor may run in between. It takes only complete revisions: those up to
+ * {@code next - 1} and, for a LIVE watcher, all others except the one that is being published. The backlog decides this
+ * from its own state, under its lock. So a watcher that leaves the queue with an incomplete revision is always still
+ * {@code fresh}, and {@link #finishRevision} queues it again.
  *
  * <h2>Fence</h2>
  *
@@ -386,7 +386,7 @@ final class Backlog {
      * Returns the next watcher in the queue and copies to {@code events} the complete revisions that it may send now.
      * They stay pending until {@link #settle}.
      *
-     * @param published the published revision, read before this call
+     * @param published the published revision, read before this call; progress responses name it
      * @return null when no watcher has anything to send
      */
     @Nullable
@@ -395,7 +395,7 @@ final class Backlog {
             Watcher watcher;
             while ((watcher = queue.pollFirst()) != null) {
                 watcher.queued = false;
-                if (copyComplete(watcher, published, events)) {
+                if (copyComplete(watcher, events)) {
                     return new Turn(watcher, Kind.EVENTS, Math.min(watcher.readAtRevision, fence));
                 }
                 if (hasPending(watcher)) {
@@ -643,12 +643,12 @@ final class Backlog {
         return counters.chargedBytes.get() <= options.hubBudgetBytes() ? budget : budget / GUARANTEED_FRACTION;
     }
 
-    private boolean copyComplete(Watcher watcher, long published, List<SharedEvent> into) {
+    private boolean copyComplete(Watcher watcher, List<SharedEvent> into) {
         ArrayDeque<Slot> pending = watcher.pending;
         if (pending == null) {
             return false;
         }
-        long complete = watcher.state == State.LIVE ? Math.max(published, watcher.next - 1) : watcher.next - 1;
+        long complete = lastCompleteRevision(watcher);
         long bytes = 0;
         int revisions = 0;
         long last = -1;
@@ -671,6 +671,13 @@ final class Backlog {
             }
         }
         return !into.isEmpty();
+    }
+
+    private static long lastCompleteRevision(Watcher watcher) {
+        if (watcher.state != State.LIVE) {
+            return watcher.next - 1;
+        }
+        return watcher.fresh ? watcher.tailRevision - 1 : watcher.tailRevision;
     }
 
     private static boolean hasPending(Watcher watcher) {

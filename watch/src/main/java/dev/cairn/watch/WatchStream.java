@@ -410,7 +410,7 @@ public final class WatchStream {
 
     private boolean sendTurn() {
         turnsUntilProgress--;
-        // Must be read before the backlog's lock is taken; see Backlog.
+        // Read first: a watcher without pending events has then been sent everything up to this revision.
         long published = hub.publisher().published();
         Backlog.Turn turn = backlog.nextTurn(published, turnEvents);
         if (turn == null) {
