@@ -130,27 +130,27 @@ final class StoreFlusher implements Flusher {
         }
     }
 
+    /** Whether the open entry has written so much that a part of it must be flushed. Called on the apply loop. */
+    boolean isPartDue() {
+        return state.overlay().view().active().bytes() > options.overlayBytesMax() / PART_SHARE;
+    }
+
     /**
-     * Flushes a part of an entry that has written much. Called on the apply loop.
-     *
-     * @return whether the changes of the entry were moved out of the active generation, so that the overlay now has a
-     *     new one
+     * Moves the changes of the open entry out of the active generation. Called on the apply loop, which must have no
+     * view open: the holder of the lock may be waiting for readers.
      */
-    boolean flushPartIfLarge() {
-        if (state.overlay().view().active().bytes() <= options.overlayBytesMax() / PART_SHARE) {
-            return false;
-        }
+    void flushPart() {
         while (true) {
             // A thread that holds the lock may be waiting for the end of this entry. Then that thread flushes the part.
             if (state.overlay().split(true)) {
-                return true;
+                return;
             }
             if (tryLock()) {
                 try {
                     state.checkWritable();
                     state.overlay().split(false);
                     flushPart(Objects.requireNonNull(state.overlay().view().frozen()));
-                    return true;
+                    return;
                 } finally {
                     lock.unlock();
                 }

@@ -238,11 +238,12 @@ final class WriteScope implements AutoCloseable {
         if (!partlyFlushed) {
             events.add(version.event());
         }
-        if (changes % KEYS_AT_ONCE == 0 && flusher.flushPartIfLarge()) {
+        if (changes % KEYS_AT_ONCE == 0 && flusher.isPartDue()) {
+            view.close();
+            flusher.flushPart();
             partlyFlushed = true;
             events.clear();
             active = state.overlay().active();
-            view.close();
             view = state.open();
         }
     }
