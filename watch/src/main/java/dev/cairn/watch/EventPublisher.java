@@ -78,11 +78,10 @@ final class EventPublisher {
             // starts now, since the client may have seen them. They are published later and are then below the
             // watcher's cursor.
             long current = log.currentRevision();
-            long start = watcher.startRevision;
-            if (start == 0 || start > current) {
-                watcher.backlog.begin(watcher, State.LIVE, Math.max(start, current + 1));
+            if (watcher.startsBy(current)) {
+                watcher.backlog.begin(watcher, State.LAGGING, watcher.startRevision);
             } else {
-                watcher.backlog.begin(watcher, State.LAGGING, start);
+                watcher.backlog.begin(watcher, State.LIVE, Math.max(watcher.startRevision, current + 1));
             }
             index.add(watcher);
             return current;

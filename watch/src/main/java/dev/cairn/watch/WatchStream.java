@@ -239,7 +239,8 @@ public final class WatchStream {
         hub.counters().watchers.incrementAndGet();
         long current = hub.publisher().add(watcher);
         answers.addLast(hub.format().created(current, id));
-        if (backlog.laggingFrom(watcher) >= 0) {
+        // Not by its state: if it was LIVE and lags by now, whatever made it lag also submits it.
+        if (watcher.startsBy(current)) {
             hub.catchUp().submit(watcher);
         }
         if (!progress.isEmpty()) {
@@ -418,7 +419,11 @@ public final class WatchStream {
         }
         Watcher watcher = turn.watcher();
         switch (turn.kind()) {
-            case COMPACTED -> send(hub.format().compacted(turn.revision(), watcher.id));
+            case COMPACTED -> {
+                send(hub.format().compacted(turn.revision(), watcher.id));
+                // Others may be parked because of a long revision of this watcher, which is now never sent.
+                unpark();
+            }
             case PROGRESS -> send(hub.format().progress(turn.revision(), watcher.id));
             case EVENTS -> sendEvents(watcher, turn.revision());
         }

@@ -98,6 +98,11 @@ final class Watcher extends RangeIndex.Entry {
         this.wantsDeletes = !request.getFiltersList().contains(FilterType.NODELETE);
     }
 
+    /** Whether the watcher has asked for this revision or an earlier one, and so begins by reading the log. */
+    boolean startsBy(long revision) {
+        return startRevision != 0 && startRevision <= revision;
+    }
+
     /** Whether the event passes the watcher's filters. */
     boolean wants(SharedEvent event) {
         return event.event().delete() ? wantsDeletes : wantsPuts;

@@ -22,8 +22,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
  *
  * <p>Method: one thread publishes, one catches up, and two run the streams, whose windows open and close at random. The
  * budgets are tiny, so that watchers change state all the time. Every client checks each event against the history of
- * its key.
+ * its key. The writes stop again and again, until every client has every event.
  */
 @Timeout(60)
 class WatchStressTest {
@@ -59,17 +61,17 @@ class WatchStressTest {
             }
             Future<?> catchingUp = catchUp.submit(() -> catchUp(hub));
             Random random = new Random(SEED);
+            long[] written = new long[KEYS];
             for (int i = 0; i < REVISIONS && failure.get() == null; i++) {
                 List<Change> changes = new ArrayList<>();
                 for (int k = 0; k < 1 + random.nextInt(KEYS); k++) {
                     changes.add(Change.put("key" + k, "value " + i));
+                    written[k] = log.currentRevision() + 1;
                 }
                 hub.onEvents(log.currentRevision() + 1, log.write(changes));
-            }
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
-            while (failure.get() == null && !clients.stream().allMatch(Client::isComplete)) {
-                assertThat(System.nanoTime()).describedAs("deadline").isLessThan(deadline);
-                LockSupport.parkNanos(1_000_000);
+                if (i == REVISIONS - 1 || random.nextInt(i % 10_000 < 5_000 ? 3 : 500) == 0) {
+                    awaitEvents(clients, written, failure);
+                }
             }
             catchUp.shutdownNow();
             catchingUp.get(10, TimeUnit.SECONDS);
@@ -82,6 +84,17 @@ class WatchStressTest {
         assertThat(failure.get()).isNull();
         assertThat(clients.stream().mapToLong(client -> client.recreated.get()).sum())
                 .isPositive();
+    }
+
+    private static void awaitEvents(
+            List<Client> clients, long[] written, AtomicReference<@Nullable Throwable> failure) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        while (failure.get() == null && !clients.stream().allMatch(client -> client.hasAll(written))) {
+            assertThat(System.nanoTime() - deadline)
+                    .describedAs("an event has not arrived")
+                    .isNegative();
+            LockSupport.parkNanos(10_000);
+        }
     }
 
     private static void catchUp(WatchHub hub) {
@@ -108,7 +121,7 @@ class WatchStressTest {
                 new ThreadPoolExecutor.DiscardPolicy());
     }
 
-    /** A client of one stream. Confined to its executor, except {@link #isComplete}. */
+    /** A client of one stream. Confined to its executor, except {@link #hasAll}. */
     private static final class Client implements WatchOutput {
         private final MemoryRevisionLog log;
         private final ExecutorService loop;
@@ -122,8 +135,8 @@ class WatchStressTest {
         private int window;
         private boolean waits;
 
-        /** One bit for each key whose watcher has got all events. */
-        private final AtomicLong complete = new AtomicLong();
+        /** The revision of the last event, by key number. */
+        private final AtomicLongArray received = new AtomicLongArray(KEYS);
 
         final AtomicLong recreated = new AtomicLong();
 
@@ -149,8 +162,8 @@ class WatchStressTest {
             });
         }
 
-        boolean isComplete() {
-            return complete.get() == (1 << KEYS) - 1;
+        boolean hasAll(long[] written) {
+            return IntStream.range(0, KEYS).allMatch(key -> received.get(key) == written[key]);
         }
 
         private void create(int key, long start) {
@@ -210,9 +223,8 @@ class WatchStressTest {
                 assertThat(event.hasPrevKv())
                         .isEqualTo(key == 3 && event.getKv().getVersion() > 1);
             }
-            if (log.currentRevision() == REVISIONS + 1 && isDone(key, next[key])) {
-                complete.set(complete.get() | 1L << key);
-            } else if (random.nextInt(500) == 0) {
+            received.set(key, next[key] - 1);
+            if (random.nextInt(500) == 0) {
                 // Simulates a client that lost its connection: cancels the watcher and resumes at the same revision.
                 long resume = next[key];
                 execute(() -> {
@@ -226,15 +238,6 @@ class WatchStressTest {
                     }
                 });
             }
-        }
-
-        private boolean isDone(int key, long from) {
-            for (long revision = from; revision <= log.currentRevision(); revision++) {
-                if (log.history(revision).stream().anyMatch(event -> isOf(event, key))) {
-                    return false;
-                }
-            }
-            return true;
         }
 
         private static boolean isOf(Event event, int key) {
