@@ -20,6 +20,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * One keep-alive stream: one response per request, in order. The next request is read from the transport only after the
@@ -40,6 +41,9 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
 
     /** A refusal ends the call, and the client's end of stream may arrive after it. */
     private volatile boolean refused;
+
+    /** The requests without an answer, plus one until the client has ended its stream. The call ends at 0. */
+    private final AtomicInteger open = new AtomicInteger(1);
 
     KeepAliveCall(
             Lessor lessor,
@@ -65,6 +69,7 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
 
     @Override
     public void onNext(LeaseKeepAliveRequest request) {
+        open.incrementAndGet();
         access.check(
                 Operation.LEASE_KEEP_ALIVE,
                 request,
@@ -79,7 +84,11 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
 
     @Override
     public void onCompleted() {
-        if (!refused && !call.isCancelled()) {
+        endIfDone();
+    }
+
+    private void endIfDone() {
+        if (open.decrementAndGet() == 0 && !refused && !call.isCancelled()) {
             call.onCompleted();
         }
     }
@@ -137,5 +146,6 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
                 .setTTL(ttlSeconds)
                 .build());
         call.request(1);
+        endIfDone();
     }
 }
