@@ -5,6 +5,7 @@ import dev.cairn.mvcc.backend.BackendFigures;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.virtual.PowerCutDisk;
@@ -51,7 +52,7 @@ public final class SimBackend {
         }
 
         @Override
-        public long defragment(LongConsumer pace) {
+        public Retired defragment(LongConsumer pace) {
             return backend.defragment(pace);
         }
 

@@ -4,6 +4,7 @@ import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendFigures;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
 import java.nio.ByteBuffer;
@@ -340,7 +341,7 @@ final class BufferedIndex implements Backend {
     }
 
     @Override
-    public long defragment(LongConsumer pace) {
+    public Retired defragment(LongConsumer pace) {
         return backend.defragment(pace);
     }
 

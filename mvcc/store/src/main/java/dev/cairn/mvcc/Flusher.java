@@ -27,4 +27,7 @@ public interface Flusher {
 
     /** The last log index whose effects are durable. The store needs no log entries up to this index. */
     long durableIndex();
+
+    /** Changes with each step of a defragmentation or a long entry, for which {@link #doWork} may have to wait. */
+    long longWorkSteps();
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendFigures;
+import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.proto.cairnpb.BrowseRequest;
 import dev.cairn.proto.cairnpb.HistoryResponse;
 import dev.cairn.proto.cairnpb.KeysResponse;
@@ -43,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * and duplicate keys in transactions.
  */
 public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
+    /** For reads that need not make way for others. */
+    public static final Runnable UNSLICED = () -> {};
+
     private static final EventListener NO_LISTENER = (mainRevision, events) -> {};
 
     /** Package-private for tests that inspect the internal state. */
@@ -216,13 +220,32 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * @throws KvException also ANSWER_TOO_LARGE
      */
     public RangeResult range(RangeRequest request, long keptBytesMax) throws KvException {
+        return range(request, keptBytesMax, UNSLICED);
+    }
+
+    /**
+     * As {@link #range(RangeRequest, long)}, in slices of some thousand keys.
+     *
+     * @param endSlice runs after each slice, while the read keeps its view. It may block, but must not use the store
+     */
+    public RangeResult range(RangeRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
         meter.onRange();
         state.reads.record(request.getKey());
         RangeQuery query = new RangeQuery(request);
         return atRevision(
                 request.getRevision(),
                 (view, main, current) -> retentionFactory.range(
-                        keptBytesMax, retention -> query.evaluate(view, main, current, retention)));
+                        keptBytesMax, retention -> query.evaluate(view.slicedBy(endSlice), main, current, retention)));
+    }
+
+    /** Whether the range is known to take about as long as a get. Finding that out takes no longer. */
+    public boolean isShort(RangeRequest request) {
+        return ShortReads.isShort(state, request);
+    }
+
+    /** As {@link #isShort(RangeRequest)}, for a transaction that consists only of compares and ranges. */
+    public boolean isShort(TxnRequest request) {
+        return ShortReads.isShort(state, request);
     }
 
     /** Whether the range holds a key at the current revision. Does not count as a client's range in the metrics. */
@@ -261,16 +284,18 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /**
      * As {@link #readTxn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
      *
+     * @param endSlice see {@link #range(RangeRequest, long, Runnable)}
      * @return a {@link TxnResponse}, or a {@link DeferredAnswer} if there are more key-values than that
      * @throws KvException also ANSWER_TOO_LARGE
      */
-    public MessageLite readTxn(TxnRequest request, long keptBytesMax) throws KvException {
+    public MessageLite readTxn(TxnRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
         return atRevision(
                 0,
                 (view, main, current) -> retentionFactory.other(
                         keptBytesMax,
                         retention -> DeferredAnswer.of(
-                                TxnEvaluator.read(request, state, meter, leases, view, current, retention),
+                                TxnEvaluator.read(
+                                        request, state, meter, leases, view.slicedBy(endSlice), current, retention),
                                 retention.owners())));
     }
 
@@ -710,14 +735,6 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         walk = LeaseKeyScan.none(state);
         state.quotas.restore(tables);
         return before::close;
-    }
-
-    /** A store that was replaced by another one. */
-    @FunctionalInterface
-    public interface Retired extends AutoCloseable {
-        /** Waits until the last reader has finished. */
-        @Override
-        void close();
     }
 
     /** Flushes the changes of complete entries, waits for readers and closes the backend. Idempotent. */

@@ -152,6 +152,7 @@ final class RangeCount {
                     }
                 }
                 ByteBuffer entry = scan.value();
+                view.scanned();
                 entries++;
                 live += KeyState.isTombstone(entry) ? 0 : 1;
                 newest = Math.max(newest, KeyState.mainAt(entry));

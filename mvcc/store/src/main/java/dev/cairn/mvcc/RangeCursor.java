@@ -98,6 +98,7 @@ final class RangeCursor implements AutoCloseable {
             advanceStored();
         }
         while (true) {
+            view.scanned();
             ByteString overlayKey = overlayKey();
             if (overlayKey == null && storedDone) {
                 return false;

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class ReadView implements AutoCloseable {
     static final KeyTable IDX = new KeyTable(Layout.IDX);
 
+    /** The entries of one slice of a long read: about half a millisecond. */
+    static final int SLICE_ENTRIES = 2048;
+
     private final Overlay.View overlay;
     private final ReadTxn txn;
     private final KeyCounts counts;
@@ -37,6 +40,8 @@ final class ReadView implements AutoCloseable {
     private @Nullable Cursor records;
     private boolean recordRead;
     private @Nullable Revision lastRecord;
+    private Runnable endSlice = MvccStore.UNSLICED;
+    private int sliceEntries;
 
     /** The arguments must be obtained in the order described in {@link Overlay}. */
     ReadView(Overlay.View overlay, ReadTxn txn, KeyCounts counts, RevisionReader revisions, StoreFailure failure) {
@@ -45,6 +50,20 @@ final class ReadView implements AutoCloseable {
         this.counts = counts;
         this.revisions = revisions;
         this.failure = failure;
+    }
+
+    /** Sets what runs after each slice. It may block, but must not use the store. */
+    ReadView slicedBy(Runnable action) {
+        endSlice = action;
+        return this;
+    }
+
+    /** Counts an entry that a scan has passed. */
+    void scanned() {
+        if (++sliceEntries == SLICE_ENTRIES) {
+            sliceEntries = 0;
+            endSlice.run();
+        }
     }
 
     Overlay.View overlay() {

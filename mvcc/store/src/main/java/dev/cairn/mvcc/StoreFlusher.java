@@ -5,10 +5,13 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
+import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.WriteTxn;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,9 +58,19 @@ final class StoreFlusher implements Flusher {
     /** An entry whose changes take more than {@code 1 / PART_SHARE} of the overlay's limit is flushed in parts. */
     private static final int PART_SHARE = 8;
 
+    /** A part has a multiple of this many changes, or of fewer if the overlay cannot hold so many small ones. */
+    private static final long PART_CHANGES = 1000;
+
+    private static final long SMALL_CHANGE_BYTES = 256;
+
     private static final long LOCK_WAIT_MILLIS = 1;
 
+    private final long partChanges;
+
     private volatile long durableIndex;
+    private volatile boolean closing;
+
+    private final AtomicLong longWorkSteps = new AtomicLong();
 
     // Guarded by the lock.
 
@@ -78,6 +91,7 @@ final class StoreFlusher implements Flusher {
         this.state = state;
         this.options = options;
         this.compactor = compactor;
+        this.partChanges = Math.max(2, Math.min(PART_CHANGES, options.overlayBytesMax() / SMALL_CHANGE_BYTES));
         this.revisions = new RevisionWriter(state.failure(), options.compresses());
         this.durableIndex = durableIndex;
     }
@@ -117,9 +131,17 @@ final class StoreFlusher implements Flusher {
         lock.lock();
         try {
             state.checkWritable();
-            flushLocked();
+            flushCompletely();
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** For callers that rely on the backend having whole entries. A flush during the close waits for no open entry. */
+    private void flushCompletely() {
+        flushLocked();
+        if (closing) {
+            throw new IllegalStateException("the store is closed");
         }
     }
 
@@ -130,9 +152,10 @@ final class StoreFlusher implements Flusher {
         }
     }
 
-    /** Whether the open entry has written so much that a part of it must be flushed. Called on the apply loop. */
-    boolean isPartDue() {
-        return state.overlay().view().active().bytes() > options.overlayBytesMax() / PART_SHARE;
+    /** Whether a part of the open entry must be flushed after this many changes. Called on the apply loop. */
+    boolean isPartDue(long changes) {
+        return changes % partChanges == 0
+                && state.overlay().view().active().bytes() > options.overlayBytesMax() / PART_SHARE;
     }
 
     /**
@@ -182,6 +205,7 @@ final class StoreFlusher implements Flusher {
         } catch (BackendException e) {
             throw state.fail(e);
         }
+        longWorkSteps.incrementAndGet();
         unfinished = true;
         unfinishedRevision = part.changes().lastMain();
         state.refreshSavedBytes();
@@ -221,7 +245,7 @@ final class StoreFlusher implements Flusher {
                     continue;
                 }
                 long current = state.current();
-                flushLocked();
+                flushCompletely();
                 long compacted = compactor.isHeld() ? compactor.durable() : compactor.finished();
                 if (compacted == state.compacted() && current >= compacted) {
                     return new Settled(state.stored(), current, compacted);
@@ -236,7 +260,7 @@ final class StoreFlusher implements Flusher {
         lock.lock();
         try {
             state.checkWritable();
-            flushLocked();
+            flushCompletely();
             return StoreImage.take(state, pins);
         } finally {
             lock.unlock();
@@ -304,19 +328,21 @@ final class StoreFlusher implements Flusher {
         long started = System.nanoTime();
         options.meter().onDefragmenting(true);
         try {
-            DiskThrottle throttle = new DiskThrottle(state::current, this::overlayFills);
+            LongConsumer throttle = new DiskThrottle(state::current, this::overlayFills)
+                    .andThen(stepNanos -> longWorkSteps.incrementAndGet());
             if (options.compresses()) {
                 recompress(throttle);
             }
-            long paused = copyBackend(throttle);
-            options.meter().onDefragment(System.nanoTime() - started, paused);
+            // Waits for the readers of the old file without the lock, so that a long one stops no flush.
+            copyBackend(throttle).close();
+            options.meter().onDefragment(System.nanoTime() - started);
         } finally {
             options.meter().onDefragmenting(false);
         }
     }
 
     /** Releases the lock after each step, so that flushes continue. */
-    private void recompress(DiskThrottle throttle) {
+    private void recompress(LongConsumer throttle) {
         Recompression recompression = new Recompression(state, revisions);
         boolean more = true;
         while (more) {
@@ -342,11 +368,11 @@ final class StoreFlusher implements Flusher {
     }
 
     /** See {@link Backend#defragment}. */
-    private long copyBackend(DiskThrottle throttle) {
+    private Retired copyBackend(LongConsumer throttle) {
         lock.lock();
         try {
             state.checkWritable();
-            flushLocked();
+            flushCompletely();
             return state.backend().defragment(throttle);
         } finally {
             lock.unlock();
@@ -360,6 +386,7 @@ final class StoreFlusher implements Flusher {
 
     /** Flushes a last time, unless the backend has failed or an entry is open, and closes the backend. */
     void close() {
+        closing = true;
         state.overlay().close();
         lock.lock();
         try {
@@ -384,6 +411,11 @@ final class StoreFlusher implements Flusher {
     @Override
     public long durableIndex() {
         return durableIndex;
+    }
+
+    @Override
+    public long longWorkSteps() {
+        return longWorkSteps.get();
     }
 
     private boolean compactLocked() {

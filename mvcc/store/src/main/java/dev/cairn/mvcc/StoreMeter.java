@@ -49,6 +49,6 @@ public interface StoreMeter {
     /** A defragmentation has started or ended. */
     default void onDefragmenting(boolean underWay) {}
 
-    /** The backend was defragmented. Readers were blocked for {@code pauseNanos}. */
-    default void onDefragment(long durationNanos, long pauseNanos) {}
+    /** The backend was defragmented. */
+    default void onDefragment(long durationNanos) {}
 }

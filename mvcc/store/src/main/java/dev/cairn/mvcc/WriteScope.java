@@ -238,7 +238,7 @@ final class WriteScope implements AutoCloseable {
         if (!partlyFlushed) {
             events.add(version.event());
         }
-        if (changes % KEYS_AT_ONCE == 0 && flusher.isPartDue()) {
+        if (flusher.isPartDue(changes)) {
             view.close();
             flusher.flushPart();
             partlyFlushed = true;

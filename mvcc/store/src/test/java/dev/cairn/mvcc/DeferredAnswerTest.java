@@ -159,7 +159,7 @@ class DeferredAnswerTest {
                 case 1 -> {
                     TxnRequest txn = txn(0, true);
                     expected = whole.readTxn(txn);
-                    answer = store.readTxn(txn, KEPT);
+                    answer = store.readTxn(txn, KEPT, MvccStore.UNSLICED);
                 }
                 default -> {
                     TxnRequest txn = txn(0, false);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -465,7 +466,7 @@ class LeaseKeyScanTest {
             store.setLeases(none, SMALL);
             assertThat(store.attachMore()).isTrue();
             try (StoreReplacement replacement = StoreReplacement.open(StoreOptions.of(newer));
-                    MvccStore.Retired before = store.replace(replacement)) {
+                    Retired before = store.replace(replacement)) {
                 assertThat(before).isNotNull();
             }
             assertThat(store.attachMore()).isFalse();

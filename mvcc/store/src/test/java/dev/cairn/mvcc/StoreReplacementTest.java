@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -198,7 +199,7 @@ class StoreReplacementTest {
         leader.scheduleCompaction(25, null);
         leader.applied(31, 2);
         StoreImage lost = follower.image();
-        MvccStore.Retired old;
+        Retired old;
         try (ReadView before = follower.state.open()) {
             old = follower.replace(copy(leader, StoreOptions.lmdb(directory.resolve("aside"), 0)));
             assertThat(before.keyValue(FIRST, 10)).isNotNull();

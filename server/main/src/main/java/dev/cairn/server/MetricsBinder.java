@@ -303,7 +303,7 @@ final class MetricsBinder
     }
 
     @Override
-    public void onDefragment(long durationNanos, long pauseNanos) {
+    public void onDefragment(long durationNanos) {
         metrics.disk.backendDefragDurationSeconds.observeNanos(durationNanos);
     }
 

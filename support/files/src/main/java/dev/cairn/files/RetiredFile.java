@@ -25,14 +25,17 @@ import org.jspecify.annotations.Nullable;
  * <p>This starts after the file has been deleted, so no process ever opens a truncated file. If this process ends
  * early, the file system frees the rest.
  *
- * <p><b>Bound.</b> While {@link #WAITING_MAX} files wait, the space of further files is freed at once, so that deleted
- * files cannot fill the disk.
+ * <p><b>Bound.</b> Deleted files must not fill the disk. So the space of a file is freed at once while
+ * {@link #WAITING_MAX} others wait, and whenever the disk is short of space.
  *
  * <p>Confined to the caller's thread until {@link #giveBack}.
  */
 public final class RetiredFile implements AutoCloseable {
     /** Two gigabytes of log segments. */
     private static final int WAITING_MAX = 32;
+
+    /** A disk is short of space if it has less free than this plus the size of the file. */
+    private static final long SHORT_BYTES = 1L << 30;
 
     private static final long PIECE_BYTES = 1L << 20;
 
@@ -112,7 +115,7 @@ public final class RetiredFile implements AutoCloseable {
         if (hasName()) {
             throw new IllegalStateException(name + " is not deleted");
         }
-        if (channel.size() <= PIECE_BYTES || !name.getFileSystem().equals(FileSystems.getDefault())) {
+        if (channel.size() <= PIECE_BYTES || !name.getFileSystem().equals(FileSystems.getDefault()) || isDiskShort()) {
             return;
         }
         try {
@@ -131,6 +134,10 @@ public final class RetiredFile implements AutoCloseable {
         finished.threads.awaitEnd(FINISH_LIMIT);
     }
 
+    private boolean isDiskShort() throws IOException {
+        return DiskReserve.freeBytes(name.toAbsolutePath().resolveSibling(".")) - channel.size() < SHORT_BYTES;
+    }
+
     private boolean hasName() throws IOException {
         try {
             return key != null && key.equals(keyOf(name));
@@ -147,7 +154,7 @@ public final class RetiredFile implements AutoCloseable {
             }
             long size = channel.size();
             long piece = Math.max(PIECE_BYTES, size / PIECES_MAX);
-            for (size -= piece; size > 0; size -= piece) {
+            for (size -= piece; size > 0 && !isDiskShort(); size -= piece) {
                 channel.truncate(size);
                 pause.run();
             }

@@ -43,14 +43,15 @@ public interface Backend extends AutoCloseable {
     BackendFigures figures();
 
     /**
-     * Rewrites the storage without its free pages. No write transaction may be open or be opened meanwhile. Readers
-     * continue, except for a short pause while the files are exchanged.
+     * Rewrites the storage without its free pages. The caller excludes writers and {@link #close} meanwhile, and
+     * has closed the result of the previous call. Readers continue.
      *
      * @param pace called between two steps with the duration of the last one in nanoseconds; may block, to give other
      *     threads access to the disk
-     * @return the time for which readers may have been blocked, in nanoseconds
+     * @return the previous storage
+     * @throws BackendException also when the copy would fill the disk; the storage is then unchanged
      */
-    long defragment(LongConsumer pace);
+    Retired defragment(LongConsumer pace);
 
     /**
      * Replaces another backend that has the same tables: a later open at its location finds the content of this

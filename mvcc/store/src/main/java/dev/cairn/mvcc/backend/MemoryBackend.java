@@ -87,9 +87,9 @@ public final class MemoryBackend implements Backend {
     }
 
     @Override
-    public long defragment(LongConsumer pace) {
+    public Retired defragment(LongConsumer pace) {
         checkOpen();
-        return 0;
+        return () -> {};
     }
 
     @Override

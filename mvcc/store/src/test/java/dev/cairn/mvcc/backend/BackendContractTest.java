@@ -148,7 +148,7 @@ public abstract class BackendContractTest {
         }
         long before = backend.sizeOnDisk();
         assertThat(backend.sizeInUse()).isLessThanOrEqualTo(before).isGreaterThanOrEqualTo(large.length);
-        assertThat(backend.defragment(nanos -> {})).isNotNegative();
+        backend.defragment(nanos -> {}).close();
         assertThat(backend.sizeOnDisk()).isLessThan(Math.max(before, 2L * large.length));
         assertThat(pairs(SECOND)).containsExactly("x=y");
         put(SECOND, "x", "z");
@@ -156,6 +156,21 @@ public abstract class BackendContractTest {
         backend = open();
         assertThat(pairs(SECOND)).containsExactly("x=z");
         assertThat(pairs(FIRST)).hasSize(1);
+    }
+
+    @Test
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void shouldDefragmentBesideAnOpenReader() {
+        put(FIRST, "a", "1");
+        Retired previous;
+        try (ReadTxn early = backend.read()) {
+            previous = backend.defragment(nanos -> {});
+            put(FIRST, "a", "2");
+            assertThat(pairs(FIRST)).containsExactly("a=2");
+            assertThat(text(early.get(FIRST, bytes("a")))).isEqualTo("1");
+        }
+        previous.close();
+        assertThat(pairs(FIRST)).containsExactly("a=2");
     }
 
     @Test
@@ -234,7 +249,7 @@ public abstract class BackendContractTest {
             }
             model = commits ? next : model;
             if (random.nextInt(10) == 0) {
-                backend.defragment(nanos -> {});
+                backend.defragment(nanos -> {}).close();
             }
             List<String> expected = new ArrayList<>();
             model.forEach((key, value) -> expected.add(key + "=" + value));

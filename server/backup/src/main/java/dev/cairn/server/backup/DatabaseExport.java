@@ -1,5 +1,6 @@
 package dev.cairn.server.backup;
 
+import dev.cairn.files.DiskReserve;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreImage;
@@ -79,6 +80,7 @@ public final class DatabaseExport {
                 planned = database.plan();
                 progress.measured();
             }
+            DiskReserve reserve = DiskReserve.before(file.toAbsolutePath().resolveSibling("."), database.bytes());
             ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
             long written = 0;
             do {
@@ -88,6 +90,7 @@ public final class DatabaseExport {
                 if (digest != null) {
                     digest.update(piece.duplicate());
                 }
+                reserve.take(piece.remaining());
                 write(channel, piece);
                 progress.written(written, database.bytes());
             } while (piece.limit() == PIECE_BYTES);

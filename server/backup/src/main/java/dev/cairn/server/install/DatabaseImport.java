@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
+import dev.cairn.files.DiskReserve;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.StoreLoader;
 import dev.cairn.mvcc.StoreOptions;
@@ -140,7 +141,9 @@ final class DatabaseImport {
                     file.root().bucket(table.bucket()),
                     (key, value) -> loader.pair(table, key, table == Table.MEMBERS ? promoted(value, voters) : value));
         }
+        DiskReserve reserve = DiskReserve.before(database.toAbsolutePath().resolveSibling("."), file.sizeBytes());
         each(file.root().bucket(KEY_BUCKET), (key, value) -> {
+            reserve.take(value.length);
             loader.revision(key, value);
             if (loader.revisions() % REVISIONS_BETWEEN_LOOKS == 0) {
                 showProgress();

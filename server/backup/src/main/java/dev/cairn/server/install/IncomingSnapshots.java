@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.files.Directories;
+import dev.cairn.files.DiskReserve;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
@@ -140,6 +141,7 @@ public final class IncomingSnapshots implements AutoCloseable {
         private final SnapshotMetadata metadata;
         private final Path temporary;
         private final FileChannel channel;
+        private final DiskReserve reserve = DiskReserve.before(snap, 0);
         private final long begunNanos = System.nanoTime();
 
         Sink(SnapshotMetadata metadata) throws IOException {
@@ -154,6 +156,7 @@ public final class IncomingSnapshots implements AutoCloseable {
 
         @Override
         public void write(ByteBuffer bytes) throws IOException {
+            reserve.take(bytes.remaining());
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }

@@ -5,6 +5,7 @@ import dev.cairn.failpoint.FailPoint;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreReplacement;
+import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.server.apply.Alarms;
 import dev.cairn.server.apply.ApplyLoop;
@@ -84,7 +85,7 @@ public final class SnapshotInstaller implements ApplyLoop.Installation {
         }
     }
 
-    private void retire(MvccStore.Retired old) {
+    private void retire(Retired old) {
         try {
             waiting.execute(old::close);
         } catch (RejectedExecutionException e) {

@@ -231,7 +231,7 @@ public final class KvService {
             Credentials caller = Caller.current().credentials();
             Consumer<AuthInfo> read = who -> {
                 try {
-                    answer(call, who, withHeader(store.readTxn(request, KEPT_BYTES_MAX)));
+                    answer(call, who, withHeader(store.readTxn(request, KEPT_BYTES_MAX, MvccStore.UNSLICED)));
                 } catch (KvException e) {
                     Calls.refuse(call, EtcdError.of(e));
                 } catch (StatusRuntimeException e) {

@@ -1,6 +1,8 @@
 package dev.cairn.mvcc.backend.lmdb;
 
+import dev.cairn.files.DiskReserve;
 import dev.cairn.mvcc.backend.TableRef;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 import org.lmdbjava.Cursor;
@@ -23,12 +25,14 @@ final class CompactingCopy {
     private static final int STEP_BYTES = 1 << 20;
 
     private final LmdbEnvironment to;
+    private final DiskReserve reserve;
     private final LongConsumer pace;
     private Txn<ByteBuffer> step;
     private int stepBytes;
     private long startedNanos;
 
-    private CompactingCopy(LmdbEnvironment to, LongConsumer pace) {
+    private CompactingCopy(LmdbEnvironment to, DiskReserve reserve, LongConsumer pace) {
+        this.reserve = reserve;
         this.to = to;
         this.pace = pace;
         this.step = to.txnWrite();
@@ -40,20 +44,24 @@ final class CompactingCopy {
      *
      * @param to an environment that does not sync its commits
      * @param pace called between two steps with the duration of the last one in nanoseconds; may block
+     * @throws IOException when the copy would take the reserve of the disk
      * @throws org.lmdbjava.LmdbException when LMDB cannot read or write
      */
-    static void write(LmdbEnvironment from, LmdbEnvironment to, Iterable<TableRef> tables, LongConsumer pace) {
+    static void write(
+            LmdbEnvironment from, LmdbEnvironment to, Iterable<TableRef> tables, DiskReserve reserve, LongConsumer pace)
+            throws IOException {
         LmdbReader reader = from.takeReader();
         MappedPages.Walk walk = from.pages().walk();
         try {
-            new CompactingCopy(to, pace).copyTables(from, reader, walk, tables);
+            new CompactingCopy(to, reserve, pace).copyTables(from, reader, walk, tables);
         } finally {
             walk.end();
             from.giveBack(reader);
         }
     }
 
-    private void copyTables(LmdbEnvironment from, LmdbReader reader, MappedPages.Walk walk, Iterable<TableRef> tables) {
+    private void copyTables(LmdbEnvironment from, LmdbReader reader, MappedPages.Walk walk, Iterable<TableRef> tables)
+            throws IOException {
         try {
             for (TableRef table : tables) {
                 try (Cursor<ByteBuffer> cursor = from.dbi(table).openCursor(reader.txn)) {
@@ -69,7 +77,7 @@ final class CompactingCopy {
         }
     }
 
-    private void append(TableRef table, ByteBuffer key, ByteBuffer value) {
+    private void append(TableRef table, ByteBuffer key, ByteBuffer value) throws IOException {
         if (stepBytes >= STEP_BYTES) {
             endStep();
             pace.accept(System.nanoTime() - startedNanos);
@@ -81,7 +89,8 @@ final class CompactingCopy {
         to.dbi(table).put(step, key, value, PutFlags.MDB_APPEND);
     }
 
-    private void endStep() {
+    private void endStep() throws IOException {
+        reserve.take(stepBytes);
         step.commit();
         step.close();
         to.sync();

@@ -2,11 +2,14 @@ package dev.cairn.mvcc.backend.lmdb;
 
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
+import dev.cairn.files.DiskReserve;
+import dev.cairn.files.FileFailures;
 import dev.cairn.files.RetiredFile;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.BackendFigures;
 import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
 import java.io.IOException;
@@ -17,7 +20,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.EnvFlags;
@@ -27,16 +29,15 @@ import org.lmdbjava.Meta;
 /**
  * A backend in one LMDB environment. Thread-safe as described in {@link Backend}.
  *
- * <p><b>The gate</b> is a read-write lock. Every transaction holds its read lock from open to close. Replacing or
- * closing the environment requires the write lock, so no transaction is open then. Use of a closed environment would
- * crash the process; therefore every call to LMDB is made under the gate.
+ * <p><b>Readers never wait</b> for a change of the environment. Every transaction counts as a user of the environment in
+ * which it began, and that environment stays open until its last user has left.
  *
  * <p><b>Pooled readers.</b> Read transactions are reset and renewed instead of created anew, which halves the cost of a
  * get. Environments are opened with {@code MDB_NOTLS}, so that any thread can renew a transaction. There are at most
  * {@link #READERS_MAX} readers at a time; further ones wait.
  *
- * <p><b>Defragmentation.</b> A {@link CompactingCopy} is written to a subdirectory, synced and opened. Then, under the
- * write lock, its files are renamed over the old ones. Each of the files is complete at any moment, and both contain
+ * <p><b>Defragmentation.</b> A {@link CompactingCopy} is written to a subdirectory, synced and opened. Then its
+ * files are renamed over the old ones, and new transactions use it. Each of the files is complete at any moment, and both contain
  * the same pairs, because the caller excludes writers. Files left by a crash are deleted at the next open.
  */
 public final class LmdbBackend implements Backend {
@@ -56,21 +57,27 @@ public final class LmdbBackend implements Backend {
     private final boolean loading;
 
     private final List<TableRef> tables;
-    private final ReentrantReadWriteLock gate = new ReentrantReadWriteLock();
+
     private final Semaphore readers = new Semaphore(READERS_MAX);
 
     /** The directory of the files. Changes when they are moved. */
     private volatile Path directory;
 
-    // Written under the gate's write lock, read under its read lock.
-    private LmdbEnvironment environment;
-    private boolean closed;
+    private volatile LmdbEnvironment environment;
+
+    /** Held while the backend closes, so that a second caller waits too. */
+    private final Object closing = new Object();
+
+    private volatile boolean closed;
 
     private volatile LmdbEnvironment.Usage usage;
     private volatile boolean hasWritten;
 
-    /** A data file of this backend that was replaced on disk. Its space is released when it is not in use any more. */
+    /** The data file, once another backend has replaced it on disk. */
     private volatile @Nullable RetiredFile replacedFile;
+
+    /** What the last defragmentation has left to release. */
+    private volatile Retired previous = () -> {};
 
     private LmdbBackend(Path directory, MapSize map, List<TableRef> tables, boolean loading) {
         loadLibrary();
@@ -161,40 +168,42 @@ public final class LmdbBackend implements Backend {
 
     @Override
     public ReadTxn read() {
+        LmdbEnvironment entered = enter();
         readers.acquireUninterruptibly();
-        gate.readLock().lock();
-        boolean opened = false;
         try {
-            checkOpen();
-            ReadTxn txn = new LmdbReadTxn(this, environment);
-            opened = true;
-            return txn;
-        } finally {
-            if (!opened) {
-                released();
-            }
+            return new LmdbReadTxn(this, entered);
+        } catch (RuntimeException | Error e) {
+            released(entered);
+            throw e;
         }
     }
 
     /** Called when a reader has closed its transaction. */
-    void released() {
-        gate.readLock().unlock();
+    void released(LmdbEnvironment entered) {
         readers.release();
+        entered.leave();
+    }
+
+    /** Returns the current environment, which the caller must leave. */
+    private LmdbEnvironment enter() {
+        while (true) {
+            checkOpen();
+            LmdbEnvironment current = environment;
+            // An environment refuses only after it was replaced or the backend was closed.
+            if (current.enter()) {
+                return current;
+            }
+        }
     }
 
     @Override
     public WriteTxn write() {
-        gate.readLock().lock();
-        boolean opened = false;
+        LmdbEnvironment entered = enter();
         try {
-            checkOpen();
-            WriteTxn txn = new LmdbWriteTxn(this, environment);
-            opened = true;
-            return txn;
-        } finally {
-            if (!opened) {
-                gate.readLock().unlock();
-            }
+            return new LmdbWriteTxn(this, entered);
+        } catch (RuntimeException | Error e) {
+            entered.leave();
+            throw e;
         }
     }
 
@@ -207,7 +216,7 @@ public final class LmdbBackend implements Backend {
                 environment.setSpaceAside(directory.resolve(DATA_FILE), false);
             }
         } finally {
-            gate.readLock().unlock();
+            environment.leave();
         }
     }
 
@@ -244,36 +253,33 @@ public final class LmdbBackend implements Backend {
     }
 
     @Override
-    public long defragment(LongConsumer pace) {
+    public Retired defragment(LongConsumer pace) {
         Path copy = directory.resolve(COPY_DIRECTORY);
-        LmdbEnvironment fresh = openCopy(copy, pace);
+        LmdbEnvironment before = enter();
         try {
-            long started = System.nanoTime();
-            LmdbEnvironment previous = swap(copy, fresh);
-            long paused = System.nanoTime() - started;
-            previous.close();
+            swap(copy, openCopy(copy, pace));
             Directories.sync(directory);
             removeCopy(copy);
-            releaseReplacedFile();
-            return paused;
+            return previous;
         } catch (IOException e) {
             throw new BackendException("cannot finish the swap in " + directory, e);
+        } finally {
+            before.leave();
         }
     }
 
     private LmdbEnvironment openCopy(Path copy, LongConsumer pace) {
-        gate.readLock().lock();
         try {
-            checkOpen();
             removeCopy(copy);
             FailPoint.DEFRAG_OPEN_FILE_ERROR.fail(IOException::new);
             Files.createDirectory(copy);
             FailPoint.DEFRAG_BEFORE_COPY.hit();
             FailPoint.DEFRAGDB_FAIL.fail(IOException::new);
             environment.checkTables(tables);
+            DiskReserve reserve = DiskReserve.before(copy, sizeInUse());
             LmdbEnvironment fresh = LmdbEnvironment.open(copy, map, tables, EnvFlags.MDB_NOSYNC);
             try {
-                CompactingCopy.write(environment, fresh, tables, pace);
+                CompactingCopy.write(environment, fresh, tables, reserve, pace);
             } finally {
                 fresh.close();
             }
@@ -283,41 +289,48 @@ public final class LmdbBackend implements Backend {
             return LmdbEnvironment.open(copy, map, tables);
         } catch (IOException | LmdbException e) {
             discard(copy, e);
-            throw new BackendException("cannot copy to " + copy + ": " + e.getMessage(), e);
+            throw new BackendException("cannot copy to " + copy + ": " + FileFailures.text(e), e);
         } catch (BackendException e) {
             discard(copy, e);
             throw e;
-        } finally {
-            gate.readLock().unlock();
         }
     }
 
-    /**
-     * Replaces the environment with the copy.
-     *
-     * @return the previous environment, which is not in use any more. The caller closes it without holding the gate,
-     *     because that takes long
-     */
-    private LmdbEnvironment swap(Path copy, LmdbEnvironment fresh) {
-        boolean swapped = false;
-        gate.writeLock().lock();
+    /** Replaces the environment with the copy. Readers of the previous one go on. */
+    private void swap(Path copy, LmdbEnvironment fresh) {
         try {
-            checkOpen();
             FailPoint.DEFRAG_BEFORE_RENAME.hit();
             // Move the data file last: until then, a restart opens the previous environment.
             Files.move(copy.resolve(LOCK_FILE), directory.resolve(LOCK_FILE), StandardCopyOption.ATOMIC_MOVE);
-            replacedFile = replace(copy.resolve(DATA_FILE), directory.resolve(DATA_FILE));
-            LmdbEnvironment before = environment;
-            environment = fresh;
-            usage = fresh.usage();
-            swapped = true;
-            return before;
+            previous = new Replaced(environment, replace(copy.resolve(DATA_FILE), directory.resolve(DATA_FILE)));
         } catch (IOException e) {
+            fresh.close();
             throw new BackendException("cannot swap " + copy + " into " + directory, e);
-        } finally {
-            gate.writeLock().unlock();
-            if (!swapped) {
-                fresh.close();
+        }
+        environment = fresh;
+        usage = fresh.usage();
+    }
+
+    /** An environment whose data file was replaced by a defragmented one. Thread-safe. */
+    private static final class Replaced implements Retired {
+        private final LmdbEnvironment environment;
+        private final RetiredFile file;
+        private final Object lock = new Object();
+        private boolean released;
+
+        Replaced(LmdbEnvironment environment, RetiredFile file) {
+            this.environment = environment;
+            this.file = file;
+        }
+
+        @Override
+        public void close() {
+            synchronized (lock) {
+                if (!released) {
+                    released = true;
+                    environment.close();
+                    giveBack(file);
+                }
             }
         }
     }
@@ -331,7 +344,6 @@ public final class LmdbBackend implements Backend {
     @Override
     public void replaceStoreOf(Backend other) {
         LmdbBackend before = (LmdbBackend) other;
-        gate.writeLock().lock();
         try {
             checkOpen();
             Path from = directory;
@@ -343,8 +355,6 @@ public final class LmdbBackend implements Backend {
             Files.deleteIfExists(from);
         } catch (IOException e) {
             throw new BackendException("cannot move " + directory + " to " + before.directory, e);
-        } finally {
-            gate.writeLock().unlock();
         }
     }
 
@@ -362,34 +372,32 @@ public final class LmdbBackend implements Backend {
 
     @Override
     public void close() {
-        gate.writeLock().lock();
-        try {
-            if (!closed) {
-                closed = true;
-                try {
-                    if (loading) {
-                        environment.sync();
-                        syncNames();
-                    }
-                    if (hasWritten && replacedFile == null) {
-                        // The disk may be full at the next start.
-                        environment.setSpaceAside(directory.resolve(DATA_FILE), true);
-                    }
-                } finally {
-                    environment.close();
-                    releaseReplacedFile();
-                }
+        synchronized (closing) {
+            if (closed) {
+                return;
             }
-        } finally {
-            gate.writeLock().unlock();
+            closed = true;
+            previous.close();
+            try {
+                if (loading) {
+                    environment.sync();
+                    syncNames();
+                }
+                if (hasWritten && replacedFile == null) {
+                    // The disk may be full at the next start.
+                    environment.setSpaceAside(directory.resolve(DATA_FILE), true);
+                }
+            } finally {
+                environment.close();
+                giveBack(replacedFile);
+            }
         }
     }
 
-    private void releaseReplacedFile() {
-        try (RetiredFile retired = replacedFile) {
-            replacedFile = null;
-            if (retired != null) {
-                retired.giveBack();
+    private static void giveBack(@Nullable RetiredFile file) {
+        try (file) {
+            if (file != null) {
+                file.giveBack();
             }
         } catch (IOException e) {
             // The file is deleted and closed, so the file system frees its space at once.

@@ -20,8 +20,8 @@ import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
 /**
- * One open LMDB environment: its tables and its idle read transactions. Thread-safe while open. {@link LmdbBackend}
- * ensures that it is not used after it was closed.
+ * One open LMDB environment: its tables and its idle read transactions. Thread-safe while open. Use of a closed
+ * environment would crash the process, so all but its creator use it between {@link #enter} and {@link #leave}.
  */
 final class LmdbEnvironment {
     /** Only the owner may read and write the files, as with etcd. */
@@ -42,6 +42,7 @@ final class LmdbEnvironment {
     private final List<Dbi<ByteBuffer>> dbis;
     private final MappedPages pages;
     private final SpareSpace spare = new SpareSpace();
+    private final UseCount users = new UseCount();
     private final ConcurrentLinkedDeque<LmdbReader> idle = new ConcurrentLinkedDeque<>();
 
     /** The location of the data file when the environment was opened. */
@@ -116,6 +117,15 @@ final class LmdbEnvironment {
                 .setMaxDbs(tables)
                 .setMaxReaders(READER_SLOTS)
                 .open(directory.toFile(), FILE_MODE, flags);
+    }
+
+    /** Returns false if the environment is closed or about to be. */
+    boolean enter() {
+        return users.enter();
+    }
+
+    void leave() {
+        users.leave();
     }
 
     Dbi<ByteBuffer> dbi(TableRef table) {
@@ -205,7 +215,9 @@ final class LmdbEnvironment {
         return stat.branchPages + stat.leafPages + stat.overflowPages;
     }
 
+    /** Waits for the last user, and closes the environment. Call it once. */
     void close() {
+        users.closeAndAwait();
         for (LmdbReader reader = idle.pollFirst(); reader != null; reader = idle.pollFirst()) {
             reader.dispose();
         }

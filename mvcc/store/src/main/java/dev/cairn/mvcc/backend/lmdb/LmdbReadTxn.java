@@ -77,7 +77,7 @@ final class LmdbReadTxn implements ReadTxn {
             }
             environment.giveBack(reader);
         } finally {
-            backend.released();
+            backend.released(environment);
         }
     }
 }

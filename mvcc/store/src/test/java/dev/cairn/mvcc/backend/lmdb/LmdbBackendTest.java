@@ -47,7 +47,7 @@ class LmdbBackendTest extends BackendContractTest {
             fill(backend);
             assertThat(backend.figures().pagesFree()).isGreaterThan(100);
             long before = backend.sizeInUse();
-            backend.defragment(steps::add);
+            backend.defragment(steps::add).close();
             assertThat(backend.sizeInUse()).isLessThanOrEqualTo(before);
             assertThat(backend.figures().pagesFree()).isLessThan(20);
             try (ReadTxn txn = backend.read();
