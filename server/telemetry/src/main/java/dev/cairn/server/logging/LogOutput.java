@@ -3,6 +3,7 @@ package dev.cairn.server.logging;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Duration;
 
 /** A destination for log lines. Calls are serialized. */
 interface LogOutput {
@@ -11,6 +12,9 @@ interface LogOutput {
      * @throws IOException when the line was not written, or only a part of it
      */
     void write(ILoggingEvent event, byte[] line) throws IOException;
+
+    /** Waits until the lines of all earlier calls have reached their destination. Any thread. */
+    default void awaitWritten(Duration limit) {}
 
     /** Writes to a stream, one write per line. */
     final class Stream implements LogOutput {

@@ -5,6 +5,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import dev.cairn.files.FileFailures;
+import dev.cairn.server.config.AuditSettings;
 import dev.cairn.server.config.LogSettings;
 import dev.cairn.server.config.Notice;
 import dev.cairn.server.systemd.Journal;
@@ -19,6 +20,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.logging.LogManager;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
@@ -32,6 +34,8 @@ public final class Logs {
     /** Marks the last line of a failing process, which is written with level fatal. */
     public static final Marker FATAL = MarkerFactory.getMarker("FATAL");
 
+    private static volatile @Nullable OutputAppender opened;
+
     private Logs() {}
 
     /**
@@ -43,15 +47,34 @@ public final class Logs {
     public static void open(LogSettings settings) throws IOException {
         List<LogOutput> outputs = new ArrayList<>();
         for (String output : settings.outputs()) {
-            outputs.add(open(output, settings));
+            outputs.add(new QueuedOutput(open(output, settings), lines -> reportDropped(output, lines)));
         }
-        configure((LoggerContext) LoggerFactory.getILoggerFactory(), settings, outputs);
+        OutputAppender appender = configure((LoggerContext) LoggerFactory.getILoggerFactory(), settings, outputs);
+        opened = appender;
+        Runtime.getRuntime().addShutdownHook(new Thread(appender::onExit, "etcd-log-exit"));
         // grpc-java logs through the JDK's logging.
         LogManager.getLogManager().reset();
         java.util.logging.Logger root = LogManager.getLogManager().getLogger("");
         if (root != null) {
             root.addHandler(new JdkLogHandler());
             root.setLevel(java.util.logging.Level.WARNING);
+        }
+    }
+
+    private static void reportDropped(String output, long lines) {
+        LoggerFactory.getLogger(Logs.class)
+                .atError()
+                .setMessage("dropped log lines because the output did not take them")
+                .addKeyValue("output", output)
+                .addKeyValue("lines", lines)
+                .log();
+    }
+
+    /** Waits a short time for lines that are queued. Call it before a halt, or before other output that must follow. */
+    public static void flush() {
+        OutputAppender appender = opened;
+        if (appender != null) {
+            appender.flush();
         }
     }
 
@@ -69,15 +92,16 @@ public final class Logs {
         line.log(notice.message());
     }
 
+    static boolean isAudit(ILoggingEvent event) {
+        return AuditSettings.LOGGER.equals(event.getLoggerName());
+    }
+
     static boolean isFatal(ILoggingEvent event) {
         List<Marker> markers = event.getMarkerList();
         return markers != null && markers.contains(FATAL);
     }
 
-    /**
-     * Opens an output. Standard streams are unbuffered: each line is one write, and nothing is lost when the process
-     * halts.
-     */
+    /** Opens an output. Standard streams are unbuffered: each line is one write. */
     private static LogOutput open(String output, LogSettings settings) throws IOException {
         switch (output) {
             case "stderr" -> {
@@ -138,7 +162,7 @@ public final class Logs {
     }
 
     /** The libraries below {@code io} log at level warn or above, because their debug output is not useful here. */
-    static void configure(LoggerContext context, LogSettings settings, List<LogOutput> outputs) {
+    static OutputAppender configure(LoggerContext context, LogSettings settings, List<LogOutput> outputs) {
         boolean fatalOnly =
                 settings.level().endsWith("panic") || settings.level().equals("fatal");
         LineEncoder encoder = new LineEncoder(settings.format().equals("json"));
@@ -158,6 +182,7 @@ public final class Logs {
         Level level = fatalOnly ? Level.ERROR : level(settings.level());
         root.setLevel(level);
         context.getLogger("io").setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
+        return appender;
     }
 
     private static Level level(String name) {

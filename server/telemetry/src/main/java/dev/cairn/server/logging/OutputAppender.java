@@ -3,8 +3,8 @@ package dev.cairn.server.logging;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
-import dev.cairn.server.config.AuditSettings;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -14,11 +14,15 @@ import org.jspecify.annotations.Nullable;
  * Errors of an output are ignored, because a full log disk must not stop the server. Thread-safe.
  */
 final class OutputAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
+    private static final Duration FLUSH_LIMIT = Duration.ofSeconds(1);
+    private static final Duration UNLIMITED = Duration.ofNanos(Long.MAX_VALUE);
+
     private final LineEncoder encoder;
     private final LogOutput[] outputs;
     private final boolean fatalOnly;
     private final @Nullable LineSampler sampler;
     private final ReentrantLock lock = new ReentrantLock();
+    private volatile boolean exiting;
 
     /**
      * @param fatalOnly writes only the last line of a failing process
@@ -41,7 +45,7 @@ final class OutputAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         try {
             if (sampler != null
                     && !Logs.isFatal(event)
-                    && !AuditSettings.LOGGER.equals(event.getLoggerName())
+                    && !Logs.isAudit(event)
                     && !sampler.admits(event.getLevel().toInt(), event.getMessage(), event.getTimeStamp())) {
                 return;
             }
@@ -50,6 +54,29 @@ final class OutputAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
             }
         } finally {
             lock.unlock();
+        }
+        if (Logs.isAudit(event)) {
+            // The audit has a thread and a bound of its own, and responses may wait for its lines.
+            awaitWritten(UNLIMITED);
+        } else if (Logs.isFatal(event) || exiting) {
+            flush();
+        }
+    }
+
+    /** Waits a short time for the lines that are queued. */
+    void flush() {
+        awaitWritten(FLUSH_LIMIT);
+    }
+
+    /** The process is about to end: from now on, each line is flushed. */
+    void onExit() {
+        exiting = true;
+        flush();
+    }
+
+    private void awaitWritten(Duration limit) {
+        for (LogOutput output : outputs) {
+            output.awaitWritten(limit);
         }
     }
 
