@@ -1,5 +1,6 @@
 package dev.cairn.server.metrics;
 
+import dev.cairn.files.ProcessLimits;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -91,7 +92,7 @@ public final class Metrics {
 
     /** The limit of open files of the process; NaN if the system does not report it. */
     public static double openFilesMax() {
-        return ProcessMetrics.openFilesMax();
+        return ProcessLimits.openFiles();
     }
 
     /** As {@link #render}, without blocking: the first scrape loads Micrometer, and does so on the executor. */

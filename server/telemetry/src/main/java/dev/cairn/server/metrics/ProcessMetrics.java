@@ -1,5 +1,6 @@
 package dev.cairn.server.metrics;
 
+import dev.cairn.files.ProcessLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ final class ProcessMetrics {
                 "process_virtual_memory_max_bytes",
                 "Maximum virtual memory.",
                 "gauge",
-                () -> limit("Max address space"));
+                ProcessLimits::addressSpaceBytes);
         registry.callback(
                 "process_start_time_seconds",
                 "Start time of the process, in Unix time.",
@@ -44,21 +45,6 @@ final class ProcessMetrics {
         String text = read(PROC.resolve("stat"));
         String[] fields = text.substring(text.lastIndexOf(')') + 1).trim().split(" ");
         return field < fields.length ? number(fields[field]) : Double.NaN;
-    }
-
-    private static double limit(String name) {
-        for (String line : read(PROC.resolve("limits")).split("\n")) {
-            if (line.startsWith(name)) {
-                String soft = line.substring(name.length()).trim().split(" +")[0];
-                // Without a limit, etcd exports the maximum of a 64-bit number.
-                return soft.equals("unlimited") ? 18_446_744_073_709_551_615d : number(soft);
-            }
-        }
-        return Double.NaN;
-    }
-
-    static double openFilesMax() {
-        return limit("Max open files");
     }
 
     private static double bootTimeSeconds() {

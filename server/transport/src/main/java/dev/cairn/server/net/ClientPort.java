@@ -129,10 +129,16 @@ public final class ClientPort {
                         httpApart ? null : new LazyPages(() -> content.get().http()));
             }
             for (EtcdUrl url : config.listenClientHttpUrls()) {
-                port.bindHttp(url, new LazyPages(() -> content.get().http()));
+                port.bindHttp(
+                        url,
+                        ConnectionLimit.Use.CLIENTS,
+                        new LazyPages(() -> content.get().http()));
             }
             for (EtcdUrl url : config.listenMetricsUrls()) {
-                port.bindHttp(url, new LazyPages(() -> content.get().metrics()));
+                port.bindHttp(
+                        url,
+                        ConnectionLimit.Use.OPERATION,
+                        new LazyPages(() -> content.get().metrics()));
             }
             return port;
         } catch (IOException e) {
@@ -253,9 +259,9 @@ public final class ClientPort {
                 : behind -> new TlsDetector(gate, firstBytesLimit, secure, behind);
     }
 
-    private void bindHttp(EtcdUrl url, HttpHandler handler) throws IOException {
+    private void bindHttp(EtcdUrl url, ConnectionLimit.Use use, HttpHandler handler) throws IOException {
         int bodyBytesMax = saturate(2L * messageBytesMax(config));
-        addresses.add(http.bind(url, handler, bodyBytesMax, front(List.of(url), List.of(HTTP1))));
+        addresses.add(http.bind(url, use, handler, bodyBytesMax, front(List.of(url), List.of(HTTP1))));
         urls.add(url);
     }
 

@@ -73,13 +73,17 @@ public final class HttpListeners {
 
     /** Binds one address without TLS. See the other {@code bind}. */
     public SocketAddress bind(EtcdUrl url, HttpHandler handler, int bodyBytesMax) throws IOException {
-        return bind(url, handler, bodyBytesMax, null);
+        return bind(url, ConnectionLimit.Use.OPERATION, handler, bodyBytesMax, null);
     }
 
     SocketAddress bind(
-            EtcdUrl url, HttpHandler handler, int bodyBytesMax, @Nullable UnaryOperator<ChannelHandler> front)
+            EtcdUrl url,
+            ConnectionLimit.Use use,
+            HttpHandler handler,
+            int bodyBytesMax,
+            @Nullable UnaryOperator<ChannelHandler> front)
             throws IOException {
-        return bind(url, handler, bodyBytesMax, front, () -> null, null);
+        return bind(url, use, handler, bodyBytesMax, front, () -> null, null);
     }
 
     /**
@@ -108,7 +112,8 @@ public final class HttpListeners {
                         next,
                         PEERS,
                         addresses == null ? null : new AddressGate(addresses, loops.lookups(), PEERS));
-        return bind(url, handler, bodyBytesMax, front, inParts, founding ? FOUNDING : null);
+        return bind(
+                url, ConnectionLimit.Use.OPERATION, handler, bodyBytesMax, front, inParts, founding ? FOUNDING : null);
     }
 
     /**
@@ -124,13 +129,14 @@ public final class HttpListeners {
      */
     private SocketAddress bind(
             EtcdUrl url,
+            ConnectionLimit.Use use,
             HttpHandler handler,
             int bodyBytesMax,
             @Nullable UnaryOperator<ChannelHandler> front,
             Supplier<@Nullable ChannelHandler> inParts,
             FirstBytesHandler.@Nullable EarlyQuestion early)
             throws IOException {
-        Channel listener = ListeningSocket.open(url, loops, Map.of(), channel -> {
+        Channel listener = ListeningSocket.open(url, use, loops, Map.of(), channel -> {
             connections.add(channel);
             ChannelHandler first = new FirstBytesHandler(
                     gate,

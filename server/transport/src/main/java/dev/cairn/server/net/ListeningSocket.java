@@ -26,12 +26,17 @@ final class ListeningSocket {
      * @throws IOException when the address cannot be bound; the message has etcd's wording and names the address
      */
     static Channel open(
-            EtcdUrl url, EventLoops loops, Map<ChannelOption<?>, Object> options, Consumer<Channel> initialize)
+            EtcdUrl url,
+            ConnectionLimit.Use use,
+            EventLoops loops,
+            Map<ChannelOption<?>, Object> options,
+            Consumer<Channel> initialize)
             throws IOException {
         SocketAddress address = ListenAddress.resolve(url, loops);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(loops.group())
                 .channel(url.unixSocket() ? loops.unix() : loops.tcp())
+                .handler(ConnectionLimit.OF_PROCESS.handler(use))
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {

@@ -55,7 +55,7 @@ final class NativeGrpcListener implements GrpcListener {
         GrpcConnections calls =
                 new GrpcConnections(settings, ReflectionServer.context(methods), methods, tracers, httpHandler);
         ChannelGroup others = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-        Channel listener = ListeningSocket.open(url, loops, options, channel -> {
+        Channel listener = ListeningSocket.open(url, ConnectionLimit.Use.CLIENTS, loops, options, channel -> {
             others.add(channel);
             channel.pipeline().addLast(beginning.handler(after -> {
                 others.remove(after.channel());
