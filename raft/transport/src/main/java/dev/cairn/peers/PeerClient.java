@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +76,7 @@ public final class PeerClient implements AutoCloseable {
 
     /**
      * Sends a request. The future fails when there is no response within the limit; a response with any status
-     * completes it normally.
+     * completes it normally. Cancelling it ends the request.
      *
      * @param url a URL of the member, as accepted by {@link PeerUrl#parse}
      */
@@ -95,6 +96,7 @@ public final class PeerClient implements AutoCloseable {
         HttpHeaders sent = new DefaultHttpHeaders();
         headers.forEach(sent::set);
         CompletableFuture<Reply> reply = new CompletableFuture<>();
+        AtomicBoolean ended = new AtomicBoolean();
         try {
             connection
                     .loop()
@@ -106,6 +108,7 @@ public final class PeerClient implements AutoCloseable {
                             Unpooled.wrappedBuffer(body),
                             limit,
                             result -> {
+                                ended.set(true);
                                 giveBack(address, connection);
                                 finish(reply, result);
                             }));
@@ -113,7 +116,25 @@ public final class PeerClient implements AutoCloseable {
             // The host has stopped its event loops.
             reply.completeExceptionally(e);
         }
+        reply.whenComplete((answer, failure) -> {
+            if (reply.isCancelled()) {
+                abort(connection, ended);
+            }
+        });
         return reply;
+    }
+
+    /** Closes the connection of a request, unless that has ended and the connection may carry another one. */
+    private static void abort(HttpConnection connection, AtomicBoolean ended) {
+        try {
+            connection.loop().execute(() -> {
+                if (!ended.get()) {
+                    connection.close();
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            // The event loop has stopped and has closed the connection.
+        }
     }
 
     private void finish(CompletableFuture<Reply> reply, HttpConnection.Result result) {

@@ -22,9 +22,7 @@ import dev.cairn.server.membership.Member;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,15 +31,14 @@ import org.jspecify.annotations.Nullable;
  * bounded by {@link PeerClient}.
  */
 public final class ForwardedLeases implements LeaderLessor {
-    private static final long RETRY_MILLIS = 50;
+
     private static final int OK = 200;
     private static final int NOT_FOUND = 404;
 
     private final Cluster cluster;
     private final MemberStatus status;
     private final Lessor lessor;
-    private final PeerClient client;
-    private final Executor later;
+    private final LeaderRequests requests;
     private final Duration requestLimit;
 
     /**
@@ -59,8 +56,7 @@ public final class ForwardedLeases implements LeaderLessor {
         this.cluster = cluster;
         this.status = status;
         this.lessor = lessor;
-        this.client = client;
-        this.later = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, executor);
+        this.requests = new LeaderRequests(status, client, executor);
         this.requestLimit = requestLimit;
     }
 
@@ -174,24 +170,30 @@ public final class ForwardedLeases implements LeaderLessor {
             if (member == null) {
                 again();
             } else {
-                ask(member.peerUrls(), 0);
+                ask(member, 0);
             }
         }
 
-        private void ask(List<String> urls, int at) {
+        private void ask(Member leader, int at) {
+            List<String> urls = leader.peerUrls();
             if (at == urls.size()) {
                 again();
                 return;
             }
-            Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
-            client.ask("POST", urls.get(at), path, Map.of("Content-Type", "application/protobuf"), body, left)
+            requests.post(
+                            leader.id(),
+                            urls.get(at),
+                            path,
+                            Map.of("Content-Type", "application/protobuf"),
+                            body,
+                            deadlineNanos)
                     .whenComplete((reply, failure) -> {
                         if (reply != null && reply.status() == NOT_FOUND) {
                             completion.complete(unknown());
                         } else if (reply != null && reply.status() == OK) {
                             take(reply.body());
                         } else {
-                            ask(urls, at + 1);
+                            ask(leader, at + 1);
                         }
                     });
         }
@@ -208,7 +210,7 @@ public final class ForwardedLeases implements LeaderLessor {
         }
 
         private void again() {
-            later.execute(this::next);
+            requests.later(this::next);
         }
     }
 }

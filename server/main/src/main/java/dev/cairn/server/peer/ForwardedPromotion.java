@@ -12,9 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,12 +23,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class ForwardedPromotion implements Promotion {
     private static final Logger LOG = LoggerFactory.getLogger(ForwardedPromotion.class);
-    private static final long RETRY_MILLIS = 50;
 
     private final Cluster cluster;
     private final MemberStatus status;
-    private final PeerClient client;
-    private final Executor later;
+    private final LeaderRequests requests;
     private final Duration requestLimit;
 
     /**
@@ -41,8 +37,7 @@ public final class ForwardedPromotion implements Promotion {
             Cluster cluster, MemberStatus status, PeerClient client, Executor executor, Duration requestLimit) {
         this.cluster = cluster;
         this.status = status;
-        this.client = client;
-        this.later = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, executor);
+        this.requests = new LeaderRequests(status, client, executor);
         this.requestLimit = requestLimit;
     }
 
@@ -59,31 +54,31 @@ public final class ForwardedPromotion implements Promotion {
         }
         Member member = leader == 0 ? null : cluster.view().member(leader);
         if (member == null) {
-            later.execute(() -> next(id, token, deadlineNanos, completion));
+            requests.later(() -> next(id, token, deadlineNanos, completion));
         } else {
-            ask(member.peerUrls(), 0, id, token, deadlineNanos, completion);
+            ask(member, 0, id, token, deadlineNanos, completion);
         }
     }
 
     private void ask(
-            List<String> urls,
+            Member leader,
             int at,
             long id,
             @Nullable String token,
             long deadlineNanos,
             Completion<List<Member>> completion) {
+        List<String> urls = leader.peerUrls();
         if (at == urls.size()) {
-            later.execute(() -> next(id, token, deadlineNanos, completion));
+            requests.later(() -> next(id, token, deadlineNanos, completion));
             return;
         }
-        Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
-        client.ask(
-                        "POST",
+        requests.post(
+                        leader.id(),
                         urls.get(at),
                         PeerPages.PROMOTE + Long.toUnsignedString(id),
                         token == null ? Map.of() : Map.of("Authorization", token),
                         new byte[0],
-                        left)
+                        deadlineNanos)
                 .whenComplete((reply, failure) -> {
                     EtcdError refusal = reply == null ? null : refusal(reply);
                     List<Member> members = reply == null || reply.status() != 200 ? null : members(reply);
@@ -97,7 +92,7 @@ public final class ForwardedPromotion implements Promotion {
                                 .addKeyValue("member-id", MemberIdentity.hex(id))
                                 .addKeyValue("url", urls.get(at))
                                 .log();
-                        ask(urls, at + 1, id, token, deadlineNanos, completion);
+                        ask(leader, at + 1, id, token, deadlineNanos, completion);
                     }
                 });
     }
