@@ -109,35 +109,45 @@ final class Lease {
         }
     }
 
-    void attach(ByteString key) {
+    /** Returns false if the key was attached already. */
+    boolean attach(ByteString key) {
         Object held = keys;
         if (held == null) {
             keys = key;
-        } else if (held instanceof ByteString only) {
-            if (!only.equals(key)) {
-                Set<ByteString> several = ConcurrentHashMap.newKeySet(2);
-                several.add(only);
-                several.add(key);
-                keys = several;
-            }
-        } else {
-            set(held).add(key);
+            return true;
         }
+        if (!(held instanceof ByteString only)) {
+            return set(held).add(key);
+        }
+        if (only.equals(key)) {
+            return false;
+        }
+        Set<ByteString> several = ConcurrentHashMap.newKeySet(2);
+        several.add(only);
+        several.add(key);
+        keys = several;
+        return true;
     }
 
-    void detach(ByteString key) {
+    /** Returns false if the key was not attached. */
+    boolean detach(ByteString key) {
         Object held = keys;
-        if (held instanceof ByteString only) {
-            if (only.equals(key)) {
-                keys = null;
-            }
-        } else if (held != null) {
-            Set<ByteString> several = set(held);
-            several.remove(key);
-            if (several.isEmpty()) {
-                keys = null;
-            }
+        if (held == null || !holds(key)) {
+            return false;
         }
+        if (held instanceof ByteString || set(held).size() == 1) {
+            keys = null;
+        } else {
+            set(held).remove(key);
+        }
+        return true;
+    }
+
+    boolean holds(ByteString key) {
+        Object held = keys;
+        return held instanceof ByteString only
+                ? only.equals(key)
+                : held != null && set(held).contains(key);
     }
 
     /** A copy of the attached keys, in no particular order. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -87,6 +88,12 @@ public final class Lessor implements LeaseAttachments {
     /** The longest TTL that may be requested. */
     public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
+    /** The memory that a lease takes, with its entry in the map. */
+    private static final int LEASE_BYTES = 128;
+
+    /** The memory that an attached key takes besides its bytes. */
+    private static final int KEY_OVERHEAD_BYTES = 96;
+
     static final int SCAN_MILLIS = 500;
     static final int CHECKPOINTS_PER_SCAN = 1000;
 
@@ -115,6 +122,9 @@ public final class Lessor implements LeaseAttachments {
 
     /** Tasks that wait for an expired lease to be revoked. */
     private final ConcurrentHashMap<Long, List<Runnable>> waiting = new ConcurrentHashMap<>();
+
+    /** The memory of all attached keys. Written by the apply loop. */
+    private final AtomicLong keyBytes = new AtomicLong();
 
     private final AttachmentProgress attaching = new AttachmentProgress();
 
@@ -182,6 +192,7 @@ public final class Lessor implements LeaseAttachments {
         synchronized (lock) {
             leases.clear();
         }
+        keyBytes.set(0);
         tables.forEach(Table.LEASE, (key, value) -> {
             dev.cairn.proto.leasepb.Lease row = LeaseFormat.parse(key, value);
             long ttl = Math.max(row.getTTL(), options.minTtlSeconds());
@@ -241,6 +252,7 @@ public final class Lessor implements LeaseAttachments {
             throw new LeaseException(LeaseException.Reason.LEASE_NOT_FOUND);
         }
         List<ByteString> keys = sorted(lease.keys());
+        keys.forEach(key -> keyBytes.addAndGet(-bytesOf(key)));
         tables.delete(Table.LEASE, LeaseFormat.key(id));
         synchronized (lock) {
             leases.remove(id);
@@ -296,16 +308,16 @@ public final class Lessor implements LeaseAttachments {
     @Override
     public void attach(long lease, ByteString key) {
         Lease held = leases.get(lease);
-        if (held != null) {
-            held.attach(key);
+        if (held != null && held.attach(key)) {
+            keyBytes.addAndGet(bytesOf(key));
         }
     }
 
     @Override
     public void detach(long lease, ByteString key) {
         Lease held = leases.get(lease);
-        if (held != null) {
-            held.detach(key);
+        if (held != null && held.detach(key)) {
+            keyBytes.addAndGet(-bytesOf(key));
         }
     }
 
@@ -503,6 +515,21 @@ public final class Lessor implements LeaseAttachments {
                     .mapToLong(lease -> lease.id)
                     .toArray();
         }
+    }
+
+    /** An estimate of the memory that all leases and their keys take. */
+    public long heapBytes() {
+        return (long) leases.size() * LEASE_BYTES + keyBytes.get();
+    }
+
+    /** Whether the lease exists and the key is not attached to it. */
+    public boolean wouldAttach(long lease, ByteString key) {
+        Lease held = leases.get(lease);
+        return held != null && !held.holds(key);
+    }
+
+    private static long bytesOf(ByteString key) {
+        return KEY_OVERHEAD_BYTES + key.size();
     }
 
     /** The number of leases. */

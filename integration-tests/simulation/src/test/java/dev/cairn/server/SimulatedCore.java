@@ -156,7 +156,8 @@ public final class SimulatedCore {
      */
     public List<Duty> duties(LongUnaryOperator logBusyNanos) {
         long self = cluster.identity().memberId();
-        List<Duty> duties = new ArrayList<>(core.duties(logBusyNanos));
+        List<Duty> duties = new ArrayList<>(core.duties());
+        duties.add(core.stallHandOver(logBusyNanos));
         duties.add(new NoSpaceAlarmRelease(
                 core.quota,
                 core.alarms,

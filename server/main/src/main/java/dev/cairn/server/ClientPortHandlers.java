@@ -6,6 +6,7 @@ import dev.cairn.mvcc.RangeResult;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.server.api.Completion;
+import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.certificate.PeerCertificate;
 import dev.cairn.server.config.ConsoleMode;
 import dev.cairn.server.config.ServerConfig;
@@ -21,6 +22,7 @@ import dev.cairn.server.metrics.GrpcMetrics;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.net.ClientPort;
 import dev.cairn.server.profile.ProfilePages;
+import dev.cairn.server.thread.Watchdog;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** The content of the client port: the member's gRPC services, health and reflection, and the operational pages. */
@@ -138,14 +141,26 @@ final class ClientPortHandlers {
             CompletableFuture<RangeResult> done = new CompletableFuture<>();
             done.whenComplete((result, failure) ->
                     server.instruments().rangeDone(failure == null, System.nanoTime() - begun, result != null));
-            if (!linearizable) {
-                readKey(done);
-                return done;
+            Watchdog.Stall stall = server.stall();
+            if (stall != null && (linearizable || stall.deadlock())) {
+                done.completeExceptionally(new IllegalStateException(stall.text()));
+            } else if (linearizable) {
+                server.reads()
+                        .awaitRound(Completion.of(
+                                index -> readLater(done), error -> done.completeExceptionally(error.asException())));
+            } else {
+                readLater(done);
             }
-            server.reads()
-                    .await(Completion.of(
-                            index -> readKey(done), error -> done.completeExceptionally(error.asException())));
             return done;
+        }
+
+        /** Not on the event loop, because a read may have to wait for the disk. */
+        private void readLater(CompletableFuture<RangeResult> done) {
+            try {
+                server.probes().execute(() -> readKey(done));
+            } catch (RejectedExecutionException e) {
+                done.completeExceptionally(EtcdError.TOO_MANY_REQUESTS.asException());
+            }
         }
 
         /** It does not matter whether the key exists. */

@@ -22,6 +22,7 @@ import dev.cairn.server.rpc.ClusterService;
 import dev.cairn.server.rpc.LeaderWatch;
 import dev.cairn.server.rpc.LearnerInterceptor;
 import dev.cairn.server.rpc.MaintenanceService;
+import dev.cairn.server.thread.FairReads;
 import dev.cairn.server.tracing.Tracing;
 import dev.cairn.server.version.Downgrades;
 import io.grpc.ServerInterceptor;
@@ -49,7 +50,7 @@ final class ClientServices {
             Metrics metrics,
             MetricsBinder instruments,
             Tracing tracing,
-            ExecutorService readers,
+            FairReads readers,
             Executor slow,
             ExecutorService backups) {
         access = core.authentication.access();

@@ -28,6 +28,7 @@ import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.membership.Promotion;
 import dev.cairn.server.membership.RaftGroup;
+import dev.cairn.server.metrics.CairnMetrics;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.names.SystemNames;
 import dev.cairn.server.net.EventLoops;
@@ -35,7 +36,10 @@ import dev.cairn.server.peer.PeerReports;
 import dev.cairn.server.peer.SnapshotExchange;
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.DutyThread;
+import dev.cairn.server.thread.FairReads;
 import dev.cairn.server.thread.NanoClock;
+import dev.cairn.server.thread.Watchdog;
+import dev.cairn.server.thread.WatchedLoop;
 import dev.cairn.server.tls.PeerTls;
 import dev.cairn.server.tracing.Tracing;
 import dev.cairn.server.v2.SystemClocks;
@@ -58,6 +62,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,8 +76,8 @@ import org.slf4j.LoggerFactory;
 public final class EtcdServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EtcdServer.class);
 
-    /** More than one, so that one long range does not delay all others. */
-    private static final int READER_THREADS = 2;
+    /** A loop counts as stalled after this time plus two election timeouts: before the requests in it time out. */
+    private static final Duration STALL_LIMIT = Duration.ofSeconds(3);
 
     /** More than one, because one may wait for a long reader of an old store. */
     private static final int STORE_THREADS = 2;
@@ -94,8 +99,11 @@ public final class EtcdServer implements AutoCloseable {
     private final LoopThreads loops;
     private final DutyThread flushThread;
     private final DutyThread houseThread;
+    private final DutyThread watchdogThread;
+    private final Watchdog watchdog;
     private final ExecutorService segments;
-    private final ExecutorService readers;
+    private final FairReads readers;
+    private final ExecutorService probes;
     private final ExecutorService slow;
     private final ExecutorService backups;
     private final @Nullable ScheduledBackups scheduledBackups;
@@ -121,7 +129,8 @@ public final class EtcdServer implements AutoCloseable {
         ThreadOwner threads = network.threads();
         BiConsumer<String, Throwable> onFailure = host.onFailure();
         segments = threads.newPool("etcd-segment", 1);
-        readers = threads.newPool("etcd-read", READER_THREADS);
+        readers = new FairReads(threads, NanoClock.SYSTEM);
+        probes = threads.newPool("etcd-probe", 1);
         slow = threads.newPool("etcd-slow", 1);
         backups = threads.newPool("etcd-backup", 1);
         profiler = threads.newPool("etcd-profile", 1);
@@ -131,6 +140,7 @@ public final class EtcdServer implements AutoCloseable {
 
         flushThread = new DutyThread(threads, "etcd-flush", onFailure);
         houseThread = new DutyThread(threads, "etcd-house", onFailure);
+        watchdogThread = new DutyThread(threads, "etcd-watchdog", onFailure);
         loops = new LoopThreads(threads, this::isAlone, onFailure);
 
         // Open the data directory and the stores, and find out the member's identity. A joining member asks the others.
@@ -184,6 +194,7 @@ public final class EtcdServer implements AutoCloseable {
                 core.own,
                 () -> core.versionDecided.thenRun(() -> published.complete(null)));
 
+        watchdog = watchdog(network, metrics.own);
         show(new QueueMetrics(metrics.own), network);
 
         try {
@@ -213,6 +224,7 @@ public final class EtcdServer implements AutoCloseable {
         network.pools().forEach(queueMetrics::follow);
         queueMetrics.follow("etcd-segment", segments);
         queueMetrics.follow("etcd-read", readers);
+        queueMetrics.follow("etcd-probe", probes);
         queueMetrics.follow("etcd-slow", slow);
         queueMetrics.follow("etcd-backup", backups);
         queueMetrics.follow("etcd-profile", profiler);
@@ -228,12 +240,33 @@ public final class EtcdServer implements AutoCloseable {
         loops.start(core.raftLoop, core.log, core.apply, boot.alone());
         flushThread.start(List.of(core.flushing()));
         houseThread.start(houseDuties());
+        watchdogThread.start(List.of(watchdog, core.stallHandOver(this::stalledNanos)));
         publication.start();
+    }
+
+    private Watchdog watchdog(EventLoops network, CairnMetrics metrics) {
+        LongSupplier storeSteps = core.store.flusher()::longWorkSteps;
+        List<WatchedLoop> watched = new ArrayList<>(loops.watched(storeSteps));
+        watched.add(flushThread.watched().orWhenChanged(storeSteps));
+        watched.add(houseThread.watched());
+        network.byName().forEach((name, loop) -> watched.add(WatchedLoop.of(name, loop)));
+        watched.forEach(loop -> metrics.loopStalled(loop.name(), false));
+        return new Watchdog(
+                watched,
+                network.threads()::alive,
+                STALL_LIMIT.plusMillis(2 * config.electionTimeoutMillis()),
+                metrics::loopStalled,
+                System.nanoTime());
+    }
+
+    private long stalledNanos(long nowNanos) {
+        Watchdog.Stall stall = watchdog.stall();
+        return stall == null ? core.log.busyNanos(nowNanos) : stall.duration().toNanos();
     }
 
     private List<Duty> houseDuties() {
         long now = System.nanoTime();
-        List<Duty> duties = new ArrayList<>(core.duties(core.log::busyNanos));
+        List<Duty> duties = new ArrayList<>(core.duties());
         duties.add(PeriodicDuties.every(HOUSEKEEPING_NANOS, now, services.renewals()::doWork));
         duties.add(PeriodicDuties.onlyEvery(
                 TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), now, services.leaderWatch()::look));
@@ -326,6 +359,16 @@ public final class EtcdServer implements AutoCloseable {
     /** Gives access to the Raft core. */
     public RaftGroup raft() {
         return core.control;
+    }
+
+    /** The loop that makes no progress; null if there is none. */
+    Watchdog.@Nullable Stall stall() {
+        return watchdog.stall();
+    }
+
+    /** Runs the reads of health checks. */
+    ExecutorService probes() {
+        return probes;
     }
 
     /** Runs profiling tasks. */
@@ -478,6 +521,7 @@ public final class EtcdServer implements AutoCloseable {
     @Override
     public void close() {
         core.watches.close();
+        watchdogThread.stop();
         houseThread.stop();
         housekeeping.close();
         if (scheduledBackups != null) {
@@ -492,6 +536,7 @@ public final class EtcdServer implements AutoCloseable {
         core.lessor.stop();
         // Running reads may finish: closing the store waits for them and admits no new ones.
         readers.shutdown();
+        probes.shutdown();
         slow.shutdown();
         backups.shutdown();
         storeWork.shutdown();
@@ -590,7 +635,7 @@ public final class EtcdServer implements AutoCloseable {
 
         @Override
         public Executor readExecutor() {
-            return network.here(readers);
+            return network.hereOrAny();
         }
 
         @Override

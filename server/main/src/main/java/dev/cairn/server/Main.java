@@ -20,6 +20,7 @@ import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.names.SystemNames;
 import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.systemd.ServiceManager;
+import dev.cairn.server.thread.ThreadStacks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -44,6 +45,9 @@ public final class Main {
 
     /** The exit status of a Go program that panics. */
     private static final int EXIT_PANIC = 2;
+
+    /** How long a stop may take. Kubernetes kills a process 30 s after it has asked it to stop. */
+    private static final Duration STOP_LIMIT = Duration.ofSeconds(25);
 
     /** How long a member keeps running after its removal from the cluster. */
     private static final Duration REMOVED_GRACE = Duration.ofSeconds(1);
@@ -101,6 +105,7 @@ public final class Main {
     private static void openFailPoints() {
         IntConsumer exit = FailPoints.areAny() ? AbruptExit.find() : Runtime.getRuntime()::halt;
         String refusal = FailPoints.open(System.getenv(), message -> {
+            Logs.flush();
             System.err.println("panic: " + message);
             exit.accept(EXIT_PANIC);
         });
@@ -195,6 +200,7 @@ public final class Main {
             member.serveClients();
             ServiceManager.announceReady(log);
             if (Boolean.getBoolean(TERMINAL)) {
+                Logs.flush();
                 System.err.println(StartupHint.of(config));
             }
         }
@@ -221,6 +227,7 @@ public final class Main {
 
     private static void stop(Logger log, AtomicBoolean stopping, ListeningMember member, EventLoops loops) {
         stopping.set(true);
+        loops.threads().newThread("etcd-deadline", () -> haltIfLate(log)).start();
         if (!member.server().removed().isDone()) {
             log.atInfo().log("received signal; shutting down");
         }
@@ -230,7 +237,27 @@ public final class Main {
         log.atInfo().log("closed etcd server");
         if (ProcessHandle.current().pid() == 1) {
             // As the first process of a container, exits with 0 after a requested stop, like etcd.
+            Logs.flush();
             Runtime.getRuntime().halt(0);
+        }
+    }
+
+    /** Ends the process if it still runs after the limit. That is safe: the next start recovers as after a crash. */
+    private static void haltIfLate(Logger log) {
+        try {
+            TimeUnit.NANOSECONDS.sleep(STOP_LIMIT.toNanos());
+            log.atError()
+                    .addMarker(Logs.FATAL)
+                    .setMessage("failed to stop in time; exiting")
+                    .addKeyValue("limit", STOP_LIMIT)
+                    .addKeyValue(
+                            "threads",
+                            ThreadStacks.of(Thread.getAllStackTraces().keySet()))
+                    .log();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            Runtime.getRuntime().halt(EXIT_FAILURE);
         }
     }
 

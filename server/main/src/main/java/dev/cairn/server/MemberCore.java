@@ -19,6 +19,7 @@ import dev.cairn.server.apply.Applier;
 import dev.cairn.server.apply.ApplyLoop;
 import dev.cairn.server.apply.ApplyMeter;
 import dev.cairn.server.apply.ClusterChanges;
+import dev.cairn.server.apply.LeaseMemory;
 import dev.cairn.server.apply.Quota;
 import dev.cairn.server.apply.QuotaNotice;
 import dev.cairn.server.apply.StoreAdmission;
@@ -30,7 +31,6 @@ import dev.cairn.server.install.IncomingSnapshots;
 import dev.cairn.server.install.SnapshotInstaller;
 import dev.cairn.server.lease.LeaseExpiry;
 import dev.cairn.server.lease.LeaseRole;
-import dev.cairn.server.loop.DiskStallMonitor;
 import dev.cairn.server.loop.ElectionTickAdvance;
 import dev.cairn.server.loop.LeaderChangeLog;
 import dev.cairn.server.loop.LogLoop;
@@ -43,6 +43,7 @@ import dev.cairn.server.loop.RaftLoop;
 import dev.cairn.server.loop.ReadIndexQueue;
 import dev.cairn.server.loop.RequestIds;
 import dev.cairn.server.loop.Slf4jRaftLogger;
+import dev.cairn.server.loop.StallHandOver;
 import dev.cairn.server.loop.StatusBoard;
 import dev.cairn.server.loop.TimeoutCause;
 import dev.cairn.server.membership.Cluster;
@@ -71,7 +72,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One member without sockets and threads: the stores, the Raft core and the loops, which the creator runs as duties.
  * Nothing is started here. The creator must run {@link #raftLoop}, {@link #log} and {@link #apply}, together or each on
- * its own thread, {@link #flushing} on another thread, and {@link #duties} on the housekeeping thread.
+ * its own thread, {@link #flushing} on another thread, {@link #duties} on the housekeeping thread, and {@link #stallHandOver} on a thread that never blocks.
  *
  * <p>Created by one thread; the parts document their own threading rules. It does not own what {@link Bootstrap} has
  * opened.
@@ -125,6 +126,7 @@ final class MemberCore {
     /** Completes when the cluster has a version. */
     final CompletableFuture<Void> versionDecided = new CompletableFuture<>();
 
+    private final LeaseMemory leaseMemory;
     private final MetricsBinder instruments;
     private final MemberEnvironment environment;
     private final ServerConfig config;
@@ -189,7 +191,7 @@ final class MemberCore {
         quota = new Quota(
                 config.quotaBackendBytes(), store::sizeInUse, store.storage().mapBytes());
         QuotaNotice.write(quota, config.quotaIsDefault());
-        admission = new StoreAdmission(quota, alarms, proposals, memberId);
+
         users = Authentication.restore(config, tokens, random, store);
         lessor = new Lessor(
                 store,
@@ -211,6 +213,8 @@ final class MemberCore {
         leases = new LeaseRole(
                 lessor, TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), environment::wakeHouse);
         store.setLeases(lessor);
+        leaseMemory = LeaseMemory.ofHeap(lessor);
+        admission = new StoreAdmission(quota, leaseMemory, alarms, proposals, memberId);
         renewals = new LeaseRenewals(lessor, status, reads, clock);
         authentication = new Authentication(
                 config, users, tokens, random, store, lessor, status, own, timeoutMillis, environment.threads());
@@ -309,12 +313,8 @@ final class MemberCore {
         instruments.followFeatures(config);
     }
 
-    /**
-     * The duties of the housekeeping thread.
-     *
-     * @param logBusyNanos returns for a given time how long the log has been busy with the same write
-     */
-    List<Duty> duties(LongUnaryOperator logBusyNanos) {
+    /** The duties of the housekeeping thread. */
+    List<Duty> duties() {
         long now = environment.clock().nanos();
         return List.of(
                 leases,
@@ -325,16 +325,20 @@ final class MemberCore {
                         peers::activePeers,
                         config.initialElectionTickAdvance() ? config.electionTicks() : 0,
                         now),
-                new DiskStallMonitor(
-                        cluster,
-                        status,
-                        control,
-                        logBusyNanos,
-                        peers::longestActive,
-                        TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()),
-                        now),
                 versions,
                 snapshots);
+    }
+
+    /** @param stalledNanos returns for a given time how long the member has been stalled */
+    Duty stallHandOver(LongUnaryOperator stalledNanos) {
+        return new StallHandOver(
+                cluster,
+                status,
+                control,
+                stalledNanos,
+                peers::longestActive,
+                TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()),
+                environment.clock().nanos());
     }
 
     /** The duty of the flushing thread. */
@@ -345,11 +349,13 @@ final class MemberCore {
     /** Adds the core's queues to the metrics. */
     void show(QueueMetrics queueMetrics) {
         queueMetrics.follow("proposals", proposals.queue());
+        queueMetrics.follow("large-proposals", proposals.largeQueue());
         queueMetrics.follow("member-changes", control.queue());
         queueMetrics.follow("linearizable-reads", reads.queue());
         queueMetrics.follow("raft-messages", inbox.queue());
         queueMetrics.follow("log-appends", log.queue());
         queueMetrics.follow("apply", apply.queue());
+        queueMetrics.follow(leaseMemory);
         queueMetrics.follow(watches);
         queueMetrics.follow(store);
         authentication.show(queueMetrics);

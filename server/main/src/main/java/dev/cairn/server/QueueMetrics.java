@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import dev.cairn.mvcc.MvccStore;
+import dev.cairn.server.apply.LeaseMemory;
 import dev.cairn.server.metrics.CairnMetrics;
 import dev.cairn.server.thread.QueueView;
 import dev.cairn.watch.WatchHub;
@@ -34,6 +35,11 @@ final class QueueMetrics {
                     .with(name)
                     .set(threads.getQueue().size() + threads.getQueue().remainingCapacity());
         }
+    }
+
+    void follow(LeaseMemory leases) {
+        metrics.queueBytes.with("leases").follow(leases::bytes);
+        metrics.queueBytesMax.with("leases").set(leases.bytesMax());
     }
 
     void follow(WatchHub watches) {

@@ -7,8 +7,8 @@ import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.rpc.KvService;
 import dev.cairn.server.rpc.LeaseService;
 import dev.cairn.server.rpc.WatchService;
+import dev.cairn.server.thread.FairReads;
 import io.grpc.ServerServiceDefinition;
-import java.util.concurrent.Executor;
 
 /** The KV, watch and lease services on the member's store, for one kind of callers. Thread-safe. */
 record StoreServices(ServerServiceDefinition kv, ServerServiceDefinition watch, ServerServiceDefinition lease) {
@@ -22,7 +22,7 @@ record StoreServices(ServerServiceDefinition kv, ServerServiceDefinition watch, 
             MemberCore core,
             PeerLinks peers,
             Metrics metrics,
-            Executor readers,
+            FairReads readers,
             Access access,
             Proposer proposer) {
         return new StoreServices(

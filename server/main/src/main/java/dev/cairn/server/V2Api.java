@@ -12,6 +12,7 @@ import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.rpc.Caller;
+import dev.cairn.server.thread.FairReads;
 import dev.cairn.server.tracing.Tracing;
 import dev.cairn.server.v2.ExpiredDirectorySweeper;
 import dev.cairn.server.v2.KeyPages;
@@ -47,7 +48,7 @@ final class V2Api {
             PeerLinks peers,
             Metrics metrics,
             Tracing tracing,
-            Executor readers,
+            FairReads readers,
             Renewals renewals,
             AdminPages admin,
             Clocks clocks) {

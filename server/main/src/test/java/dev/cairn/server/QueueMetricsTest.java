@@ -24,6 +24,7 @@ class QueueMetricsTest {
             "etcd-peer-file",
             "etcd-segment",
             "etcd-read",
+            "etcd-probe",
             "etcd-slow",
             "etcd-backup",
             "etcd-store",
@@ -33,8 +34,8 @@ class QueueMetricsTest {
             "etcd-tls",
             "etcd-names");
 
-    private static final List<String> WEIGHED =
-            List.of("proposals", "raft-messages", "log-appends", "watch-events", "store-overlay");
+    private static final List<String> WEIGHED = List.of(
+            "proposals", "large-proposals", "raft-messages", "log-appends", "leases", "watch-events", "store-overlay");
 
     @Test
     void shouldShowSizeAndLimitOfEveryQueue(@TempDir Path directory) throws Exception {

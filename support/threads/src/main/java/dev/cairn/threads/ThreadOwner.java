@@ -45,6 +45,11 @@ public final class ThreadOwner {
         return pool;
     }
 
+    /** The threads that have started and not ended. */
+    public List<Thread> alive() {
+        return threads.stream().filter(Thread::isAlive).toList();
+    }
+
     /** Makes {@link #pausePoint} block until the future completes. */
     public void pauseUntil(CompletableFuture<Void> end) {
         pause = end;
@@ -78,6 +83,6 @@ public final class ThreadOwner {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        return threads.stream().filter(Thread::isAlive).map(Thread::getName).toList();
+        return alive().stream().map(Thread::getName).toList();
     }
 }

@@ -11,6 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import java.net.SocketAddress;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,14 @@ public final class Caller {
 
     private final Credentials credentials;
 
+    private final @Nullable SocketAddress connection;
+
     Caller(Credentials credentials) {
+        this(credentials, null);
+    }
+
+    private Caller(Credentials credentials, @Nullable SocketAddress connection) {
+        this.connection = connection;
         this.credentials = credentials;
     }
 
@@ -65,6 +73,12 @@ public final class Caller {
         return credentials.executor();
     }
 
+    /** The client's address, which identifies the connection; null for a call of the member itself. */
+    @Nullable
+    SocketAddress connection() {
+        return connection;
+    }
+
     /** The credentials that the call contains. */
     Credentials credentials() {
         return credentials;
@@ -76,10 +90,12 @@ public final class Caller {
         public <Q, R> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
 
-            Caller caller = new Caller(new Credentials(
-                    tokenIn(metadata),
-                    identifyingSession(call.getAttributes(), metadata),
-                    call.getAttributes().get(EventLoops.OF_CONNECTION)));
+            Caller caller = new Caller(
+                    new Credentials(
+                            tokenIn(metadata),
+                            identifyingSession(call.getAttributes(), metadata),
+                            call.getAttributes().get(EventLoops.OF_CONNECTION)),
+                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
             return Contexts.interceptCall(Context.current().withValue(CURRENT, caller), call, metadata, next);
         }
 

@@ -19,13 +19,13 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.server.access.Access;
-import dev.cairn.server.access.Credentials;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.QuotaEntry;
 import dev.cairn.server.api.ReadGate;
 import dev.cairn.server.api.WriteAdmission;
+import dev.cairn.server.thread.FairReads;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
@@ -33,8 +33,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +57,7 @@ public final class KvService {
     private final WriteAdmission admission;
     private final Access access;
     private final ResponseHeaders headers;
-    private final Executor readers;
+    private final FairReads readers;
     private final int txnOperationsMax;
     private final long requestBytesMax;
 
@@ -70,7 +69,7 @@ public final class KvService {
             WriteAdmission admission,
             Access access,
             ResponseHeaders headers,
-            Executor readers,
+            FairReads readers,
             int txnOperationsMax,
             long requestBytesMax) {
         this.store = store;
@@ -116,10 +115,10 @@ public final class KvService {
             Calls.refuse(call, error);
             return;
         }
-        Credentials caller = Caller.current().credentials();
-        Consumer<AuthInfo> read = who -> {
+        Caller caller = Caller.current();
+        Read read = (who, endSlice) -> {
             try {
-                RangeResult result = store.range(request, KEPT_BYTES_MAX);
+                RangeResult result = store.range(request, KEPT_BYTES_MAX, endSlice);
                 RangeAnswer answer = RangeAnswer.whole(headers.header(result.revision()), result);
                 if (answer.fits()) {
                     answer(call, who, answer);
@@ -134,19 +133,33 @@ public final class KvService {
         whenReadable(
                 request.getSerializable(),
                 call,
-                () -> access.check(Operation.RANGE, request, caller, permitted(call, isShort(request), read)));
+                () -> access.check(
+                        Operation.RANGE,
+                        request,
+                        caller.credentials(),
+                        permitted(call, caller, () -> store.isShort(request), read)));
     }
 
-    /** Continues with a read once it is permitted; long reads run on the reader threads. */
-    private Completion<AuthInfo> permitted(StreamObserver<?> call, boolean isShort, Consumer<AuthInfo> read) {
+    /** Reads from the store and answers the call. */
+    private interface Read {
+        /** @param endSlice lets other reads run; the store calls it between two slices of a long read */
+        void run(AuthInfo who, Runnable endSlice);
+    }
+
+    /** Continues with a read once it is permitted: a short one at once, a long one in its connection's turn. */
+    private Completion<AuthInfo> permitted(StreamObserver<?> call, Caller caller, BooleanSupplier isShort, Read read) {
         return new Calls.Forwarding<>(call) {
             @Override
             public void complete(AuthInfo who) {
-                if (isShort) {
-                    read.accept(who);
-                } else {
-                    Calls.runOn(readers, call, () -> read.accept(who));
+                if (isShort.getAsBoolean()) {
+                    read.run(who, MvccStore.UNSLICED);
+                    return;
                 }
+                Calls.runOn(readers.of(caller.connection()), call, () -> {
+                    if (!isAbandoned()) {
+                        read.run(who, readers::endSlice);
+                    }
+                });
             }
         };
     }
@@ -161,21 +174,6 @@ public final class KvService {
         }
     }
 
-    /**
-     * Whether the range is short enough to be read on the event loop. A limit does not make it short, because all keys
-     * are counted.
-     */
-    private static boolean isShort(RangeRequest request) {
-        return request.getRangeEnd().isEmpty();
-    }
-
-    /** Whether every range in the transaction is short. */
-    private static boolean isShort(TxnRequest request) {
-        return request.getCompareList().stream().allMatch(c -> c.getRangeEnd().isEmpty())
-                && request.getSuccessList().stream().allMatch(op -> isShort(op.getRequestRange()))
-                && request.getFailureList().stream().allMatch(op -> isShort(op.getRequestRange()));
-    }
-
     private void rangeStream(RangeRequest request, StreamObserver<RangeAnswer> call) {
         EtcdError error = RequestChecks.range(request);
         if (error == null) {
@@ -188,8 +186,8 @@ public final class KvService {
         var server = (ServerCallStreamObserver<RangeAnswer>) call;
         RangeStreamCall stream = new RangeStreamCall(request, server, headers, requestBytesMax);
         server.setOnReadyHandler(stream::drain);
-        Credentials caller = Caller.current().credentials();
-        Consumer<AuthInfo> read = who -> {
+        Caller caller = Caller.current();
+        Read read = (who, endSlice) -> {
             try {
                 stream.start(store.rangeStream(request, KEPT_BYTES_MAX), () -> access.isStale(who));
             } catch (KvException e) {
@@ -199,7 +197,11 @@ public final class KvService {
         whenReadable(
                 request.getSerializable(),
                 call,
-                () -> access.check(Operation.RANGE_STREAM, request, caller, permitted(call, true, read)));
+                () -> access.check(
+                        Operation.RANGE_STREAM,
+                        request,
+                        caller.credentials(),
+                        permitted(call, caller, () -> true, read)));
     }
 
     private void put(PutRequest request, StreamObserver<PutResponse> call) {
@@ -228,10 +230,10 @@ public final class KvService {
             error = RequestChecks.txn(request, txnOperationsMax);
         }
         if (error == null && RequestChecks.isReadOnly(request)) {
-            Credentials caller = Caller.current().credentials();
-            Consumer<AuthInfo> read = who -> {
+            Caller caller = Caller.current();
+            Read read = (who, endSlice) -> {
                 try {
-                    answer(call, who, withHeader(store.readTxn(request, KEPT_BYTES_MAX, MvccStore.UNSLICED)));
+                    answer(call, who, withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice)));
                 } catch (KvException e) {
                     Calls.refuse(call, EtcdError.of(e));
                 } catch (StatusRuntimeException e) {
@@ -241,7 +243,10 @@ public final class KvService {
             whenReadable(
                     RequestChecks.isSerializable(request),
                     call,
-                    () -> access.checkReadOnly(request, caller, permitted(call, isShort(request), read)));
+                    () -> access.checkReadOnly(
+                            request,
+                            caller.credentials(),
+                            permitted(call, caller, () -> store.isShort(request), read)));
             return;
         }
         propose(error, proposal, call, this::withHeader);

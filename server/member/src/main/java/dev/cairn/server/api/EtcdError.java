@@ -21,6 +21,10 @@ public enum EtcdError {
     COMPACTED(Status.Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted"),
     FUTURE_REVISION(Status.Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision"),
     NO_SPACE(Status.Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
+    TOO_MANY_LEASES(
+            Status.Code.RESOURCE_EXHAUSTED,
+            "etcdserver: not enough memory for more leases or leased keys: they may use a third of the heap; "
+                    + "revoke leases, or increase the heap size (-Xmx)"),
     ANSWER_TOO_LARGE(
             Status.Code.RESOURCE_EXHAUSTED,
             "etcdserver: not enough memory for the response: pending responses may use a quarter of the heap; "

@@ -130,7 +130,8 @@ public final class ApplyLoop implements Duty {
     private int applyAll() throws IOException {
         int work = 0;
         Message batch;
-        while ((batch = inbox.poll()) != null) {
+        // Batches that arrive meanwhile wait for the next turn, so that each turn ends.
+        for (int left = inbox.size(); left > 0 && (batch = inbox.poll()) != null; left--) {
             Snapshot snapshot = batch.snapshot();
             if (snapshot != null) {
                 install(batch, snapshot);

@@ -15,19 +15,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Refuses writes for which the quota has no room, and then proposes this member's NOSPACE alarm. At most one such
- * proposal is in flight. Thread-safe.
+ * proposal is in flight. Also refuses leases and leased keys for which the heap has no room. Thread-safe.
  */
 public final class StoreAdmission implements WriteAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(StoreAdmission.class);
 
     private final Quota quota;
+    private final LeaseMemory leases;
     private final Alarms alarms;
     private final Proposer proposer;
     private final long memberId;
     private final AtomicBoolean raising = new AtomicBoolean();
 
-    public StoreAdmission(Quota quota, Alarms alarms, Proposer proposer, long memberId) {
+    public StoreAdmission(Quota quota, LeaseMemory leases, Alarms alarms, Proposer proposer, long memberId) {
         this.quota = quota;
+        this.leases = leases;
         this.alarms = alarms;
         this.proposer = proposer;
         this.memberId = memberId;
@@ -36,7 +38,7 @@ public final class StoreAdmission implements WriteAdmission {
     @Override
     public @Nullable EtcdError refusal(InternalRaftRequestOrBuilder request) {
         if (quota.hasRoomFor(request)) {
-            return null;
+            return leases.hasRoomFor(request) ? null : EtcdError.TOO_MANY_LEASES;
         }
         raiseNoSpace();
         return EtcdError.NO_SPACE;

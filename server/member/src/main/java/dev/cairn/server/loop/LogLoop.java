@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The only writer of the log. Each turn takes all pending appends, writes them, syncs once, and reports them to the
+ * The only writer of the log. Each turn takes the pending appends, writes them, syncs once, and reports them to the
  * Raft loop as durable. The next batch gathers during the sync (group commit without a timer).
  *
  * <p>A new commit index alone needs no sync, because a restarted member can learn it again. It is not even written by
@@ -136,7 +136,7 @@ public final class LogLoop implements Duty {
             if (next instanceof Append append) {
                 gather(append.message());
                 if (gatheredBytes >= WRITE_BYTES_MAX) {
-                    write();
+                    break;
                 }
             } else if (next instanceof MarkSnapshot mark) {
                 write();

@@ -3,10 +3,12 @@ package dev.cairn.server.loop;
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.DutyThread;
 import dev.cairn.server.thread.SharedDuty;
+import dev.cairn.server.thread.WatchedLoop;
 import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,6 +92,18 @@ public final class LoopThreads {
 
     public void wakeApply() {
         (isSeparated() ? apply : raft).wake();
+    }
+
+    /**
+     * The threads for the watchdog.
+     *
+     * @param storeSteps counts the steps of the store's long work, which the apply loop does or waits for
+     */
+    public List<WatchedLoop> watched(LongSupplier storeSteps) {
+        return List.of(
+                raft.watched().orWhenChanged(() -> isSeparated() ? 0 : storeSteps.getAsLong()),
+                log.watched(),
+                apply.watched().orWhenChanged(storeSteps));
     }
 
     /** Stops the Raft loop first. The log and apply loops then finish the work that it has given them. */

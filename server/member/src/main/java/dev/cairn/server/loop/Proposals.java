@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread proposes; the Raft loop takes the requests from the queue; the apply loop settles them. Each completion
  * is called exactly once, by the thread that removes the request from the map of pending requests.
  *
+ * <p><b>Small requests go first.</b> Large ones have a queue of their own, and only {@value #LARGE_WINDOW_BYTES} bytes
+ * of them are in the log's pipeline at a time. So a flood of large values delays a lease or a lock by that much only.
+ * The order of concurrent requests is not defined, so clients cannot rely on it.
+ *
  * <p>Bounded by count and by bytes. Requests that exceed the bounds, and requests that arrive while the applied index
  * is far below the committed index, fail with TOO_MANY_REQUESTS, as in etcd.
  */
@@ -36,6 +40,27 @@ public final class Proposals implements Proposer {
     private static final int QUEUED_MAX = 10_000;
     private static final long QUEUED_BYTES_MAX = 64L << 20;
 
+    static final int LARGE_BYTES = 64 << 10;
+    static final long LARGE_WINDOW_BYTES = 16L << 20;
+
+    /** After this time a request no longer counts towards the window, because it may have been lost. */
+    private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Large requests wait here instead of in the log's queue, so they get its share of the heap too. */
+    private static final long LARGE_QUEUED_BYTES_MAX = QUEUED_BYTES_MAX + HeapShare.QUEUE_BYTES_MAX / 2;
+
+    /** Requests of about the same size, which are taken in the order of their arrival and so of their deadlines. */
+    private static final class Lane {
+        final Mailbox<Proposal> queue;
+
+        /** Requests that the Raft loop has taken. Confined to it. */
+        final ArrayDeque<Proposal> taken = new ArrayDeque<>();
+
+        Lane(long bytesMax, Runnable wake) {
+            queue = new Mailbox<>(QUEUED_MAX, bytesMax, proposal -> proposal.data.size(), wake);
+        }
+    }
+
     /** One pending request. */
     static final class Proposal {
         private final long id;
@@ -43,6 +68,9 @@ public final class Proposals implements Proposer {
         private final Completion<MessageLite> completion;
         private final long startNanos;
         private final long deadlineNanos;
+
+        /** Confined to the Raft loop. */
+        private long takenNanos;
 
         Proposal(long id, ByteString data, Completion<MessageLite> completion, long startNanos, long deadlineNanos) {
             this.startNanos = startNanos;
@@ -59,14 +87,9 @@ public final class Proposals implements Proposer {
     private final long timeoutNanos;
     private final boolean revocationsFirst;
     private final TimeoutCause timeoutCause;
-    private final Mailbox<Proposal> queue;
+    private final Lane small;
+    private final Lane large;
     private final ConcurrentHashMap<Long, Proposal> inFlight = new ConcurrentHashMap<>();
-    /**
-     * Requests that the Raft loop has taken, in the order of their deadlines, which is also the order of arrival.
-     * Confined to the Raft loop.
-     */
-    private final ArrayDeque<Proposal> taken = new ArrayDeque<>();
-
     private NanoClock clock = NanoClock.SYSTEM;
     private volatile boolean stopped;
 
@@ -100,7 +123,8 @@ public final class Proposals implements Proposer {
         this.status = status;
         this.requestBytesMax = requestBytesMax;
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-        this.queue = new Mailbox<>(QUEUED_MAX, QUEUED_BYTES_MAX, p -> p.data.size(), wake);
+        this.small = new Lane(QUEUED_BYTES_MAX, wake);
+        this.large = new Lane(LARGE_QUEUED_BYTES_MAX, wake);
     }
 
     /** Sets the clock for deadlines. Call before the Raft loop runs. */
@@ -126,7 +150,7 @@ public final class Proposals implements Proposer {
         long now = clock.nanos();
         Proposal proposal = new Proposal(id, data, completion, now, now + timeoutNanos);
         inFlight.put(id, proposal);
-        if (!queue.offer(proposal)) {
+        if (!(data.size() < LARGE_BYTES ? small : large).queue.offer(proposal)) {
             fail(id, EtcdError.TOO_MANY_REQUESTS);
         } else if (stopped) {
             fail(id, EtcdError.STOPPED);
@@ -134,66 +158,87 @@ public final class Proposals implements Proposer {
     }
 
     /**
-     * Takes the next requests to propose, oldest first. Raft loop only.
+     * Takes the next requests to propose. Raft loop only.
      *
-     * @return the encoded requests; empty when none is queued
+     * @return the encoded requests; empty when none is queued, or only large ones for which the window has no room
      */
-    List<ByteString> take(int countMax, long bytesMax) {
-        List<ByteString> batch = List.of();
+    List<ByteString> take(int countMax, long bytesMax, long nowNanos) {
+        List<ByteString> batch = new ArrayList<>(Math.min(countMax, small.queue.size()));
+        take(small, batch, countMax, bytesMax, nowNanos);
+        if (!large.queue.isEmpty()) {
+            // With a limit of its own, so that small requests cannot starve it either.
+            take(large, batch, batch.size() + countMax, Math.min(bytesMax, roomInWindow(nowNanos)), nowNanos);
+        }
+        return batch;
+    }
+
+    private void take(Lane lane, List<ByteString> batch, int countMax, long bytesMax, long nowNanos) {
         long bytes = 0;
-        while (bytes < bytesMax && batch.size() < countMax) {
-            Proposal next = queue.poll();
-            if (next == null) {
-                break;
-            }
-            if (!inFlight.containsKey(next.id)) {
+        Proposal next;
+        while (bytes < bytesMax && batch.size() < countMax && (next = lane.queue.poll()) != null) {
+            if (isSettled(next)) {
                 continue;
             }
             if (next.completion.isAbandoned()) {
                 fail(next.id, EtcdError.REQUEST_CANCELED);
                 continue;
             }
-            if (batch.isEmpty()) {
-                batch = new ArrayList<>(Math.min(countMax, queue.size() + 1));
-            }
-            taken.add(next);
+            next.takenNanos = nowNanos;
+            lane.taken.add(next);
             batch.add(next.data);
             bytes += next.data.size();
         }
-        return batch;
+    }
+
+    private long roomInWindow(long nowNanos) {
+        large.taken.removeIf(this::isSettled);
+        long room = LARGE_WINDOW_BYTES;
+        for (Proposal proposal : large.taken) {
+            room -= nowNanos - proposal.takenNanos < WINDOW_NANOS ? proposal.data.size() : 0;
+        }
+        return room;
     }
 
     /** Whether any request is queued. */
     boolean hasQueued() {
-        return !queue.isEmpty();
+        return !small.queue.isEmpty() || !large.queue.isEmpty();
     }
 
     /** Fails requests whose deadline has passed, whether queued or taken. Raft loop only. */
     void expire(long nowNanos) {
-        Proposal oldest = taken.peek();
-        while (oldest != null && (isSettled(oldest) || oldest.deadlineNanos - nowNanos <= 0)) {
-            taken.remove();
-            fail(oldest.id, timeoutCause.of(oldest.startNanos));
-            oldest = taken.peek();
-        }
-        if (taken.isEmpty() && hasQueued()) {
-            // Nothing can be proposed at present. The queue is in the order of deadlines too.
+        expireTaken(small, nowNanos);
+        expireTaken(large, nowNanos);
+        if (small.taken.isEmpty() && large.taken.isEmpty() && hasQueued()) {
+            // Nothing can be proposed at present.
             for (Proposal waiting : inFlight.values()) {
-                if (waiting.deadlineNanos - nowNanos <= 0) {
-                    // The request is certainly not in the log. After the TIMEOUT of a request that was taken, it may
-                    // still be applied.
-                    fail(waiting.id, EtcdError.DEADLINE_EXCEEDED);
-                } else if (waiting.completion.isAbandoned()) {
+                if (waiting.completion.isAbandoned() && waiting.deadlineNanos - nowNanos > 0) {
                     fail(waiting.id, EtcdError.REQUEST_CANCELED);
                 }
             }
-            // Settled requests must not fill the queue until there is a leader again.
-            Proposal head = queue.peek();
-            while (head != null && isSettled(head)) {
-                queue.poll();
-                head = queue.peek();
-            }
         }
+        expireQueued(small, nowNanos);
+        expireQueued(large, nowNanos);
+    }
+
+    private void expireTaken(Lane lane, long nowNanos) {
+        while (isOver(lane.taken.peek(), nowNanos)) {
+            Proposal oldest = lane.taken.remove();
+            fail(oldest.id, timeoutCause.of(oldest.startNanos));
+        }
+    }
+
+    /** Also removes settled requests, which must not fill the queue until there is a leader again. */
+    private void expireQueued(Lane lane, long nowNanos) {
+        Proposal oldest;
+        while (isOver(lane.queue.peek(), nowNanos) && (oldest = lane.queue.poll()) != null) {
+            // The request is certainly not in the log. After the TIMEOUT of one that was taken, it may still be
+            // applied.
+            fail(oldest.id, EtcdError.DEADLINE_EXCEEDED);
+        }
+    }
+
+    private boolean isOver(@Nullable Proposal proposal, long nowNanos) {
+        return proposal != null && (isSettled(proposal) || proposal.deadlineNanos - nowNanos <= 0);
     }
 
     /**
@@ -229,8 +274,12 @@ public final class Proposals implements Proposer {
         }
     }
 
-    /** The fill level of the input queue. */
+    /** The fill level of the queue of small requests. */
     public QueueView queue() {
-        return queue;
+        return small.queue;
+    }
+
+    public QueueView largeQueue() {
+        return large.queue;
     }
 }

@@ -262,10 +262,10 @@ public final class RaftControl implements RaftGroup, ChangeListener {
     }
 
     private <T> void offer(Mailbox<T> queue, T request, Completion<?> completion) {
-        if (stopped) {
-            completion.fail(EtcdError.STOPPED);
-        } else if (!queue.offer(request)) {
+        if (!queue.offer(request)) {
             completion.fail(EtcdError.TOO_MANY_REQUESTS);
+        } else if (stopped && queue.withdraw(request)) {
+            completion.fail(EtcdError.STOPPED);
         }
     }
 

@@ -134,7 +134,7 @@ public final class RaftLoop implements Duty {
 
     @Override
     public int doWork(long nowNanos) {
-        int work = takeAnswers(nowNanos) + takeMessages() + tick(nowNanos) + propose() + read(nowNanos);
+        int work = takeAnswers(nowNanos) + takeMessages() + tick(nowNanos) + propose(nowNanos) + read(nowNanos);
         work += parts.control().doWork(raft, softState.leader(), parts.apply().appliedIndex(), !isBehind());
         while (raft.hasReady()) {
             distribute(raft.ready());
@@ -281,7 +281,7 @@ public final class RaftLoop implements Duty {
         return 1;
     }
 
-    private int propose() {
+    private int propose(long nowNanos) {
         if (softState.leader() == 0 || isBehind()) {
             return 0;
         }
@@ -297,7 +297,7 @@ public final class RaftLoop implements Duty {
         if (!parts.proposals().hasQueued()) {
             return work;
         }
-        List<ByteString> batch = parts.proposals().take(ROUND_PROPOSALS_MAX, ROUND_BYTES_MAX);
+        List<ByteString> batch = parts.proposals().take(ROUND_PROPOSALS_MAX, ROUND_BYTES_MAX, nowNanos);
         if (!batch.isEmpty() && raft.propose(batch) != StepOutcome.ACCEPTED) {
             // Leadership is being transferred. The proposals wait here, as they would without a leader.
             refusedProposals = batch;

@@ -94,12 +94,19 @@ public final class ReadIndexQueue implements ReadGate {
     public void await(Completion<Long> completion) {
         if (status.isSoloLeader()) {
             completion.complete(status.appliedIndex());
-            return;
+        } else {
+            awaitRound(completion);
         }
-        if (stopped) {
-            completion.fail(EtcdError.STOPPED);
-        } else if (!queue.offer(new Waiting(completion, clock.nanos() + timeoutNanos, readExecutor.get()))) {
+    }
+
+    /** Like {@link #await}, but also the only voter asks its Raft loop. So this read shows that the loop runs. */
+    public void awaitRound(Completion<Long> completion) {
+        Waiting waiting = new Waiting(completion, clock.nanos() + timeoutNanos, readExecutor.get());
+        // The flag is read after the read was added, so either this thread or the one that stops fails it.
+        if (!queue.offer(waiting)) {
             completion.fail(EtcdError.TOO_MANY_REQUESTS);
+        } else if (stopped && queue.withdraw(waiting)) {
+            completion.fail(EtcdError.STOPPED);
         }
     }
 
@@ -199,8 +206,9 @@ public final class ReadIndexQueue implements ReadGate {
         // Queued reads also time out: no round starts while there is no leader or the current round is unanswered.
         Waiting first = queue.peek();
         while (first != null && first.deadlineNanos() - nowNanos <= 0) {
-            queue.poll();
-            first.completion().fail(EtcdError.TIMEOUT);
+            if (queue.withdraw(first)) {
+                first.completion().fail(EtcdError.TIMEOUT);
+            }
             first = queue.peek();
         }
     }

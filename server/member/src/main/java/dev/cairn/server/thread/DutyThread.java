@@ -27,6 +27,10 @@ public final class DutyThread implements Runnable {
     private final BiConsumer<String, Throwable> onFailure;
     private final AtomicInteger state = new AtomicInteger(RUNNING);
     private volatile boolean stopping;
+
+    /** Set after each round, cleared by the watchdog. */
+    private volatile boolean advanced = true;
+
     private volatile @Nullable Thread thread;
 
     /**
@@ -60,6 +64,16 @@ public final class DutyThread implements Runnable {
         if (state.get() == ABOUT_TO_SLEEP && state.compareAndSet(ABOUT_TO_SLEEP, RUNNING)) {
             LockSupport.unpark(thread);
         }
+    }
+
+    /** This thread for the {@link Watchdog}. It advances with each round, and while it is not started. */
+    public WatchedLoop watched() {
+        return new WatchedLoop(name, () -> {
+            boolean result = advanced || thread == null;
+            advanced = false;
+            wake();
+            return result;
+        });
     }
 
     /** Lets the duties finish their pending work and waits until the thread has ended. */
@@ -112,6 +126,9 @@ public final class DutyThread implements Runnable {
         int work = 0;
         for (Duty duty : duties) {
             work += duty.doWork(System.nanoTime());
+        }
+        if (!advanced) {
+            advanced = true;
         }
         return work;
     }

@@ -65,10 +65,27 @@ public final class Mailbox<T> implements QueueView {
     public @Nullable T poll() {
         T item = items.poll();
         if (item != null) {
-            count.decrementAndGet();
-            bytes.addAndGet(-sizeBytes.applyAsLong(item));
+            forget(item);
         }
         return item;
+    }
+
+    /**
+     * Removes this item, such as one that was added while the loop stopped. Any thread.
+     *
+     * @return false if it has been taken already
+     */
+    public boolean withdraw(T item) {
+        boolean removed = items.remove(item);
+        if (removed) {
+            forget(item);
+        }
+        return removed;
+    }
+
+    private void forget(T item) {
+        count.decrementAndGet();
+        bytes.addAndGet(-sizeBytes.applyAsLong(item));
     }
 
     /** Returns the oldest item without removing it; null when there is none. Only for the loop that takes the items. */

@@ -13,6 +13,7 @@ import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.PutResponse;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.raftpb.ConfChange;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.RaftConfig;
@@ -188,6 +189,26 @@ class SoleVoterTest {
         assertThat(answers.get(99).getHeader().getRevision()).isEqualTo(101);
         assertThat(synced).hasSize(1);
         assertThat(toPeers).isEmpty();
+    }
+
+    @Test
+    void shouldLetSmallProposalsPassLargeOnes() throws Exception {
+        elect();
+        int fitting = (int) (Proposals.LARGE_WINDOW_BYTES / Proposals.LARGE_BYTES);
+        for (int i = 0; i < 3 * fitting; i++) {
+            propose("large", "v".repeat(Proposals.LARGE_BYTES));
+        }
+        while (raft.doWork(now) > 0) {
+            assertThat(answers).isEmpty();
+        }
+        propose("small", "v");
+        settle();
+
+        assertThat(answers).hasSize(3 * fitting + 1);
+        RangeRequest small = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("small"))
+                .build();
+        assertThat(store.range(small).toResponse().getKvs(0).getModRevision()).isEqualTo(1 + fitting + 1);
     }
 
     @Test

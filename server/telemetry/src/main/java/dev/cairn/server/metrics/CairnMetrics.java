@@ -1,6 +1,6 @@
 package dev.cairn.server.metrics;
 
-/** Metrics that etcd does not have: LMDB, the audit, and the fill level of each bounded queue. Thread-safe. */
+/** Metrics that etcd does not have: LMDB, the audit, stalls, and the fill level of each bounded queue. Thread-safe. */
 public final class CairnMetrics {
     public final Gauge lmdbPageSizeBytes;
     public final Gauge lmdbPages;
@@ -17,7 +17,12 @@ public final class CairnMetrics {
     public final Family<Gauge> queueBytes;
     public final Family<Gauge> queueBytesMax;
 
+    private final Family<Gauge> loopStalled;
+    private final Family<Counter> loopStalls;
+
     CairnMetrics(Registry registry) {
+        loopStalled = registry.gauges("cairn_loop_stalled", "Whether a loop makes no progress.", "loop");
+        loopStalls = registry.counters("cairn_loop_stalls_total", "Times that a loop made no progress.", "loop");
         lmdbPageSizeBytes = registry.gauge("cairn_lmdb_page_size_bytes", "Page size of the database.");
         lmdbPages = registry.gauge("cairn_lmdb_pages", "Pages of the database file.");
         lmdbPagesFree =
@@ -36,5 +41,11 @@ public final class CairnMetrics {
         queueBytes = registry.gauges("cairn_queue_bytes", "Pending bytes of a bounded queue.", "queue");
         queueBytesMax = registry.gauges(
                 "cairn_queue_bytes_max", "Maximum number of pending bytes of a bounded queue.", "queue");
+    }
+
+    /** Records that the stall of a loop has begun or ended. */
+    public void loopStalled(String loop, boolean stalled) {
+        loopStalled.with(loop).set(stalled ? 1 : 0);
+        loopStalls.with(loop).add(stalled ? 1 : 0);
     }
 }

@@ -20,6 +20,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerDomainSocketCha
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -90,7 +91,11 @@ public final class EventLoops implements AutoCloseable {
 
     private static ThreadFactory factory(ThreadOwner threads) {
         AtomicInteger next = new AtomicInteger();
-        return work -> threads.newThread("etcd-io-" + next.getAndIncrement(), work);
+        return work -> threads.newThread(nameOf(next.getAndIncrement()), work);
+    }
+
+    private static String nameOf(int loop) {
+        return "etcd-io-" + loop;
     }
 
     /** The owner of these threads. A member on these loops creates its other threads there too. */
@@ -103,14 +108,21 @@ public final class EventLoops implements AutoCloseable {
         return group;
     }
 
-    /** Returns the event loop on which the caller runs, or {@code elsewhere} if it runs on none. Thread-safe. */
-    public Executor here(Executor elsewhere) {
+    /** The event loops by the names of their threads. */
+    public Map<String, Executor> byName() {
+        Map<String, Executor> named = new LinkedHashMap<>();
+        group.forEach(loop -> named.put(nameOf(named.size()), loop));
+        return named;
+    }
+
+    /** Returns the event loop on which the caller runs, or any if it runs on none. Thread-safe. */
+    public Executor hereOrAny() {
         for (EventExecutor loop : group) {
             if (loop.inEventLoop()) {
                 return loop;
             }
         }
-        return elsewhere;
+        return group.next();
     }
 
     /**

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Goal: only a leader whose disk stalls transfers leadership, and not repeatedly. Method: the test sets the time. */
-class DiskStallMonitorTest {
+class StallHandOverTest {
     private static final long TIMEOUT = 1000;
 
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
@@ -31,7 +31,7 @@ class DiskStallMonitorTest {
     private long leader = 1;
     private long stalled;
     private @Nullable Member successor;
-    private final DiskStallMonitor watch = new DiskStallMonitor(
+    private final StallHandOver watch = new StallHandOver(
             cluster,
             new Status(),
             new Group(),

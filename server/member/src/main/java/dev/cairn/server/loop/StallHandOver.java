@@ -16,15 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership when the disk of this member's log stalls. A leader with a stalled disk still sends heartbeats,
- * so no other member starts an election, but proposals are not applied here until the disk has written them. A disk
- * counts as stalled if a single write takes longer than an election timeout; a slow disk does not.
+ * Transfers leadership when this member stalls. A leader with a stalled disk or apply loop still sends heartbeats, so no
+ * other member starts an election, but it completes no request. A member counts as stalled if a single write of the log
+ * takes longer than an election timeout, or if the watchdog reports a loop; a slow disk does not count.
  *
- * <p>A duty of the housekeeping thread. After an attempt it pauses for several election timeouts, so that leadership
+ * <p>A duty of the watchdog's thread. After an attempt it pauses for several election timeouts, so that leadership
  * does not move around continuously in a cluster whose disks are all stalled.
  */
-public final class DiskStallMonitor implements Duty {
-    private static final Logger LOG = LoggerFactory.getLogger(DiskStallMonitor.class);
+public final class StallHandOver implements Duty {
+    private static final Logger LOG = LoggerFactory.getLogger(StallHandOver.class);
     private static final int LOOKS_PER_TIMEOUT = 4;
     private static final int PAUSE_TIMEOUTS = 5;
 
@@ -37,10 +37,10 @@ public final class DiskStallMonitor implements Duty {
     private long nextNanos;
 
     /**
-     * @param stalled returns for a given time how long the log has been busy with the same write
+     * @param stalled returns for a given time how long the member has been stalled
      * @param successor chooses one of the other voters; null when none is reachable
      */
-    public DiskStallMonitor(
+    public StallHandOver(
             Cluster cluster,
             MemberStatus status,
             RaftGroup raft,
@@ -77,7 +77,7 @@ public final class DiskStallMonitor implements Duty {
         }
         nextNanos = nowNanos + PAUSE_TIMEOUTS * timeoutNanos;
         LOG.atWarn()
-                .setMessage("log write stalled; transferring leadership")
+                .setMessage("member is stalled; transferring leadership")
                 .addKeyValue("local-member-id", MemberIdentity.hex(self))
                 .addKeyValue("transferee-member-id", MemberIdentity.hex(next.id()))
                 .addKeyValue("stalled-ms", TimeUnit.NANOSECONDS.toMillis(since))
