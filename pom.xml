@@ -52,6 +52,7 @@
     <module>deploy</module>
     <module>bench</module>
     <module>integration-tests/simulation</module>
+    <module>integration-tests/schedules</module>
     <module>integration-tests</module>
   </modules>
 

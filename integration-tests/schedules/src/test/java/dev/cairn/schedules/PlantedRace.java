@@ -1,0 +1,149 @@
+package dev.cairn.schedules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import javax.tools.ToolProvider;
+
+/**
+ * Mistakes that the scenarios must find. Each is an edit to a copy of the product's source, so the product needs no
+ * switches. When the edited lines change, the edit here must follow.
+ */
+enum PlantedRace {
+    /** Completeness is judged by a revision that was read before the lock was taken. */
+    STRANDED_EVENT(
+            Scenario.WATCH,
+            797,
+            "events of watcher",
+            new Edit(
+                    "watch/src/main/java/dev/cairn/watch/Backlog.java",
+                    "if (copyComplete(watcher, events)) {",
+                    "if (copyComplete(watcher, events) && (watcher.state != State.LIVE"
+                            + " || events.get(0).revision() <= Math.max(published, watcher.next - 1)"
+                            + " || !events.removeIf(event -> true))) {")),
+    /** A reader misses changes that are flushed and dropped between its two steps. */
+    TRANSACTION_BEFORE_OVERLAY(
+            Scenario.STORE,
+            1,
+            "one revision",
+            new Edit(
+                    Sources.STORE + "StoreState.java",
+                    "return new ReadView(view, at.backend().read(), at.counts(), revisions, failure);",
+                    "ReadTxn txn = at.backend().read();"
+                            + " return new ReadView(at.overlay().view(), txn, at.counts(), revisions, failure);")),
+    /** The apply loop waits for the flusher's lock with an open view, and the holder of that lock waits for readers. */
+    VIEW_ACROSS_FLUSH(
+            Scenario.DEFRAGMENT,
+            16,
+            "no end",
+            new Edit(
+                    Sources.STORE + "WriteScope.java",
+                    "view.close();\n            flusher.flushPart();",
+                    "flusher.flushPart(); view.close();"),
+            new Edit(
+                    Sources.STORE + "StoreFlusher.java",
+                    "return state.backend().defragment(throttle);",
+                    "state.backend().defragment(throttle).close(); return () -> {};")),
+    /** The thread that runs the Raft loop misses input that arrives during its turn. */
+    INPUT_LEFT_BEHIND(
+            Scenario.LOOPS,
+            27,
+            "answers",
+            new Edit(Sources.MEMBER + "thread/SharedDuty.java", "return worked || requested;", "return worked;")),
+    /** A thread goes to sleep without a last look for work. */
+    LOST_WAKE_UP(
+            Scenario.LOOPS,
+            509,
+            "answers",
+            new Edit(
+                    Sources.MEMBER + "thread/DutyThread.java", "if (round() == 0 && !stopping) {", "if (!stopping) {")),
+    PROPOSAL_AFTER_STOP(
+            Scenario.STOP,
+            27,
+            "answers",
+            new Edit(Sources.MEMBER + "loop/Proposals.java", "} else if (stopped) {", "} else if (wasStopped) {"),
+            new Edit(
+                    Sources.MEMBER + "loop/Proposals.java",
+                    "long id = ids.next();",
+                    "boolean wasStopped = stopped; long id = ids.next();")),
+    /** A renewal checks the expiry and sets it in two steps. */
+    RENEWAL_AFTER_EXPIRY(
+            Scenario.LEASES,
+            4279,
+            "renewed",
+            new Edit(
+                    "lease/src/main/java/dev/cairn/lease/Lease.java",
+                    "if (EXPIRY.compareAndSet(this, expiry, newExpiryNanos)) {",
+                    "if (EXPIRY.getAndSet(this, newExpiryNanos) != 0) {")),
+    /** The writer accepts new work only after it has looked at the queue. */
+    RECORD_LEFT_BEHIND(
+            Scenario.AUDIT,
+            48,
+            "responses",
+            new Edit(Sources.MEMBER + "audit/AuditLog.java", "scheduled.set(false);", ""),
+            new Edit(
+                    Sources.MEMBER + "audit/AuditLog.java",
+                    "more = writeBatch();\n        }",
+                    "more = writeBatch(); } scheduled.set(false);")),
+    /** A connection that was at its share is not made ready when one of its reads ends. */
+    LANE_LEFT_BEHIND(
+            Scenario.READS,
+            1,
+            "reads that ran",
+            new Edit(
+                    Sources.MEMBER + "thread/FairReads.java",
+                    "ready.remove(lane);",
+                    "boolean was = ready.remove(lane);"),
+            new Edit(
+                    Sources.MEMBER + "thread/FairReads.java",
+                    "lane.clockNanos += tookNanos;\n            offer(lane);",
+                    "if (was) { offer(lane); }"));
+
+    private static final class Sources {
+        static final Path ROOT = Path.of("..", "..");
+        static final String STORE = "mvcc/store/src/main/java/dev/cairn/mvcc/";
+        static final String MEMBER = "server/member/src/main/java/dev/cairn/server/";
+    }
+
+    private record Edit(String file, String original, String planted) {}
+
+    final Scenario scenario;
+
+    /** The search begins here. A change of the product may move the finding to a later seed. */
+    final long knownSeed;
+
+    /** A part of the finding's text. */
+    final String symptom;
+
+    private final List<Edit> edits;
+
+    PlantedRace(Scenario scenario, long knownSeed, String symptom, Edit... edits) {
+        this.scenario = scenario;
+        this.knownSeed = knownSeed;
+        this.symptom = symptom;
+        this.edits = List.of(edits);
+    }
+
+    /** Writes the edited classes to the directory. */
+    void compileTo(Path directory) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("-proc:none", "--release", "17", "-d", directory.toString()));
+        for (Edit edit : edits) {
+            Path copy = directory.resolve(Path.of(edit.file()).getFileName());
+            if (!Files.exists(copy)) {
+                Files.copy(Sources.ROOT.resolve(edit.file()), copy);
+                arguments.add(copy.toString());
+            }
+            String source = Files.readString(copy);
+            assertThat(source).as("the place of %s in %s", this, edit.file()).containsOnlyOnce(edit.original());
+            Files.writeString(copy, source.replace(edit.original(), edit.planted()));
+        }
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        int status = ToolProvider.getSystemJavaCompiler().run(null, errors, errors, arguments.toArray(String[]::new));
+        assertThat(status).as("%s", errors).isZero();
+    }
+}

@@ -1,0 +1,28 @@
+package dev.cairn.schedules;
+
+/** The hand-overs of {@code server/THREADS.md}, grouped by the threads that take part. */
+enum Scenario {
+    WATCH(schedule -> new WatchScenario(schedule).run()),
+    STORE(schedule -> StoreScenario.inMemory(schedule).run()),
+    DEFRAGMENT(schedule -> StoreScenario.onLmdb(schedule).run()),
+    LOOPS(schedule -> new LoopsScenario(schedule).run()),
+    STOP(schedule -> new StopScenario(schedule).run()),
+    LEASES(schedule -> new LeaseScenario(schedule).run()),
+    AUDIT(schedule -> new AuditScenario(schedule).run()),
+    READS(schedule -> new FairReadsScenario(schedule).run());
+
+    /** Runs on the first thread of a schedule, and ends all threads that it starts. */
+    interface Body {
+        void run(Schedule schedule) throws Exception;
+    }
+
+    private final Body body;
+
+    Scenario(Body body) {
+        this.body = body;
+    }
+
+    void run(Schedule schedule) throws Exception {
+        body.run(schedule);
+    }
+}

@@ -1,0 +1,76 @@
+package dev.cairn.schedules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.cairn.testing.Seed;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Goal: no schedule of a scenario leaves work undone, and each scenario finds the races that are planted for it.
+ *
+ * <p>{@code -Dcairn.schedules.seconds} sets the time for each scenario, {@code -Dcairn.schedules.only=WATCH,STORE}
+ * selects scenarios, and {@code -Dcairn.seed} repeats the schedule of a finding.
+ */
+class SchedulesTest {
+    private static final int SECONDS = Integer.getInteger("cairn.schedules.seconds", 4);
+    private static final String ONLY = System.getProperty("cairn.schedules.only", "");
+    private static final int PLANTED_SECONDS_MAX = 300;
+
+    private static FrayJdk jdk;
+
+    @BeforeAll
+    static void link() throws IOException, InterruptedException {
+        assumeTrue(FrayJdk.isPossible(), "Fray needs JDK 25 on Linux, on x86-64");
+        jdk = FrayJdk.link();
+    }
+
+    static Stream<Scenario> scenarios() {
+        return Arrays.stream(Scenario.values()).filter(SchedulesTest::isSelected);
+    }
+
+    static Stream<PlantedRace> races() {
+        return Arrays.stream(PlantedRace.values()).filter(race -> isSelected(race.scenario));
+    }
+
+    private static boolean isSelected(Scenario scenario) {
+        return ONLY.isEmpty() || Arrays.asList(ONLY.split(",")).contains(scenario.name());
+    }
+
+    @ParameterizedTest
+    @MethodSource("scenarios")
+    void shouldDoAllWorkInEverySchedule(Scenario scenario, @TempDir Path directory) throws Exception {
+        FrayJdk.Ending ending = jdk.explore(scenario, Seed.choose(), Seed.isGiven() ? 1 : -1, SECONDS, directory);
+        assertThat(ending.status())
+                .as("repeat with -Dcairn.schedules.only=%s -Dcairn.seed=SEED%n%s", scenario, ending.errors())
+                .isZero();
+        System.out.print(ending.errors());
+    }
+
+    @ParameterizedTest
+    @MethodSource("races")
+    void shouldFindThePlantedRace(PlantedRace race, @TempDir Path directory) throws Exception {
+        race.compileTo(directory);
+        FrayJdk.Ending ending = jdk.explore(race.scenario, race.knownSeed, -1, PLANTED_SECONDS_MAX, directory);
+        assertThat(ending.status()).as(ending.errors()).isEqualTo(Explorer.FOUND);
+        assertThat(ending.errors()).contains(race.symptom);
+        ending.errors()
+                .lines()
+                .filter(line -> line.startsWith("finding"))
+                .forEach(line -> System.out.println(race + ": " + line));
+    }
+
+    @Test
+    void shouldHaveAPlantedRaceForEachScenario() {
+        assertThat(Arrays.stream(PlantedRace.values()).map(race -> race.scenario))
+                .contains(Scenario.values());
+    }
+}
