@@ -52,6 +52,10 @@ final class SimClient {
     private final List<HistoryCheck.LateRead> lateReads;
     private final TreeMap<String, Long> lastSeen = new TreeMap<>();
     private final List<Lease> leases = new ArrayList<>();
+
+    /** The calls that their member has not answered, even if this client has given up on them. */
+    private final List<Call> unanswered = new ArrayList<>();
+
     private boolean stopped;
     private int values;
     private int requests;
@@ -71,12 +75,23 @@ final class SimClient {
     }
 
     void start() {
+        stopped = false;
         think();
     }
 
     /** Sends no more requests. */
     void stop() {
         stopped = true;
+    }
+
+    /** Checks that each call has an answer, unless its member has ended since. */
+    void checkAnswered() {
+        for (Call call : unanswered) {
+            if (call.member.isAlive()) {
+                throw new AssertionError("liveness: " + call.member.member() + " has not answered " + call.request);
+            }
+        }
+        unanswered.clear();
     }
 
     /** The expirations of the leases, each with the earliest time at which it may occur. */
@@ -164,7 +179,7 @@ final class SimClient {
     }
 
     private void propose(SimMember.Process member, Request request, long ttlSeconds) {
-        Call call = new Call(request, ttlSeconds);
+        Call call = new Call(member, request, ttlSeconds);
         // The response is created on the apply loop of the member and reaches the client after a delay.
         member.propose(Conversions.proposal(request, ttlSeconds), Administrator.CLIENT, new Completion<>() {
             @Override
@@ -191,7 +206,7 @@ final class SimClient {
     }
 
     private void read(SimMember.Process member, Request.Range request) {
-        Call call = new Call(request, 0);
+        Call call = new Call(member, request, 0);
         member.gate()
                 .await(Completion.of(
                         index -> {
@@ -271,18 +286,22 @@ final class SimClient {
 
     /** A request in flight. */
     private final class Call {
+        private final SimMember.Process member;
         private final Request request;
         private final long ttlSeconds;
         private final long calledAt = scheduler.now();
         private boolean over;
 
-        Call(Request request, long ttlSeconds) {
+        Call(SimMember.Process member, Request request, long ttlSeconds) {
+            this.member = member;
             this.request = request;
             this.ttlSeconds = ttlSeconds;
-            scheduler.after(PATIENCE, "patience", this::fail);
+            scheduler.after(PATIENCE, "patience", this::giveUp);
+            unanswered.add(this);
         }
 
         void answer(Response response) {
+            unanswered.remove(this);
             scheduler.after(random.nextLong(500_000), "answer", () -> {
                 if (over) {
                     return;
@@ -295,6 +314,11 @@ final class SimClient {
         }
 
         void fail() {
+            unanswered.remove(this);
+            giveUp();
+        }
+
+        private void giveUp() {
             if (over) {
                 return;
             }
@@ -305,6 +329,7 @@ final class SimClient {
 
         /** The request stays out of the history, so the check fails if it has any effect. */
         void refuse() {
+            unanswered.remove(this);
             if (!over) {
                 over = true;
                 think();

@@ -50,9 +50,9 @@ final class SimWatcher {
         look();
     }
 
-    /** No longer changes the member at random. */
-    void steady() {
-        steady = true;
+    /** While it is steady, it does not change the member at random. */
+    void steady(boolean value) {
+        steady = value;
     }
 
     WatchGuarantees.Watcher watched() {
@@ -81,7 +81,8 @@ final class SimWatcher {
             } else if (now == null || !now.isOpen()) {
                 SimMember.Process process = simulation.anyProcess();
                 connection = process == null ? null : new Connection(process);
-            } else if (random.nextInt(10) == 0) {
+            } else if (random.nextInt(10) == 0 && !simulation.isQuiet()) {
+                // Not while all is quiet: the request would make the member look for events again.
                 now.askProgress();
             }
             look();

@@ -26,13 +26,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * One run: a cluster, its clients and its faults, all derived from one seed.
  *
- * <p>In the first phase faults occur, and the safety properties are checked after each event. Then all faults end, and
- * the cluster has to elect a leader, answer all requests and bring all members to the same state. Finally the histories
- * of the clients are checked.
+ * <p>A run has several rounds. In each, faults occur, and the safety properties are checked after each event. Then all
+ * faults end and all writes stop. The cluster has to elect a leader, answer all requests, end all leases, deliver all
+ * events and bring all members to the same state. Finally the histories of the clients are checked.
  */
 final class Simulation {
     private static final long SECOND = 1_000_000_000L;
     private static final long FAULTS_NANOS = 15 * SECOND;
+    private static final int LATER_ROUNDS = 2;
+    private static final long LATER_FAULTS_NANOS = 3 * SECOND;
     private static final int ELECTIONS_SECONDS_MAX = 60;
     private static final long HEAL_NANOS = 6 * SECOND;
     private static final int ANSWER_SECONDS_MAX = 10;
@@ -56,7 +58,7 @@ final class Simulation {
     private final List<Operation> history = new ArrayList<>();
     private final List<HistoryCheck.LateRead> lateReads = new ArrayList<>();
     private final List<SimWatcher> watchers = new ArrayList<>();
-    private final Faults faults;
+    private Faults faults;
     private final Reconfigurations operator;
     private final PlantedBug bug;
     private final long clusterId;
@@ -248,6 +250,34 @@ final class Simulation {
             compact();
         }
         scheduler.runUntil(scheduler.now() + FAULTS_NANOS);
+        comeToRest();
+        for (int round = 0; round < LATER_ROUNDS; round++) {
+            resume();
+            scheduler.runUntil(scheduler.now() + LATER_FAULTS_NANOS);
+            comeToRest();
+        }
+        return outcome();
+    }
+
+    private void resume() {
+        scheduler.note("resume");
+        quiet = false;
+        clients.forEach(SimClient::start);
+        watchers.forEach(watcher -> watcher.steady(false));
+        faults = new Faults(this, scheduler, network);
+        faults.start();
+        if (options.compacts()) {
+            compact();
+        }
+    }
+
+    /** Whether all writes have stopped. */
+    boolean isQuiet() {
+        return quiet;
+    }
+
+    /** Ends all faults and then all requests, and checks that everything that was begun comes to its end. */
+    private void comeToRest() {
         heal();
         // Without pre-vote, candidates that cannot win disrupt the elections of those that can, for some time.
         for (int i = 0; i < ELECTIONS_SECONDS_MAX && anyLeader() == null; i++) {
@@ -263,8 +293,12 @@ final class Simulation {
         quiet = true;
         // All leases expire, and every request is answered or times out.
         scheduler.runUntil(scheduler.now() + LEASES_NANOS);
+        clients.forEach(SimClient::checkAnswered);
         checkAgreement();
         checkHistory();
+    }
+
+    private Outcome outcome() {
         return new Outcome(
                 scheduler.events(),
                 history.size(),
@@ -308,7 +342,7 @@ final class Simulation {
 
     private void heal() {
         scheduler.note("heal");
-        watchers.forEach(SimWatcher::steady);
+        watchers.forEach(watcher -> watcher.steady(true));
         faults.stop();
         operator.stop();
         administrator.stop();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Goal: despite faults of processes and their network, clients see one consistent etcd: no acknowledged write is
  * lost, no linearizable read is stale, no watcher misses an event, and the cluster recovers when the faults have ended.
- * Method: three processes on simulated machines, clients and watchers at all of them, one fault after the other; then
+ * Method: three processes on simulated machines, clients and watchers at all of them, one fault after the other, with rests in which all leases must end and all events must arrive; then
  * the checkers of the simulation verify the complete history.
  *
  * <p>One round injects each fault once. {@code -Dcairn.faults.seconds=} adds rounds, each with a new cluster, until the
@@ -56,6 +56,9 @@ class FaultsTest {
     }
 
     private static final int MEMBERS = 3;
+
+    /** A rest takes as long as the longest lease. */
+    private static final int FAULTS_BETWEEN_RESTS = 4;
 
     /** Keeps the log so short that a member that was disconnected for long needs a snapshot. */
     private static final List<String> FLAGS = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
@@ -92,8 +95,11 @@ class FaultsTest {
                 Group group = Group.found(directory, network, FLAGS, Group.ours(), Group.ours(), Group.ours());
                 Load load = Load.start(group.targets(), seed)) {
             load.awaitMore(200, Group.LIMIT);
-            for (Fault fault : faults) {
-                new Incident(network, group, load, random).suffer(fault);
+            for (int i = 1; i <= faults.size(); i++) {
+                new Incident(network, group, load, random).suffer(faults.get(i - 1));
+                if (i % FAULTS_BETWEEN_RESTS == 0) {
+                    load.rest(Group.LIMIT);
+                }
             }
             System.out.println("faults: " + load.finish(Group.LIMIT));
             group.awaitEqualStores();
@@ -201,12 +207,7 @@ class FaultsTest {
         }
 
         private void isolate(int member) {
-            for (int other = 0; other < MEMBERS; other++) {
-                if (other != member) {
-                    network.cut(member, other);
-                    network.cut(other, member);
-                }
-            }
+            network.isolate(member);
             endure();
         }
 

@@ -219,13 +219,7 @@ public final class Group implements AutoCloseable {
 
     /** Sends a signal to a member's process. */
     void signal(int member, String name) {
-        Command.run(
-                        List.of(
-                                "kill",
-                                "-" + name,
-                                Long.toString(members.get(member).pid())),
-                        LIMIT)
-                .success();
+        members.get(member).signal(name);
     }
 
     /** Makes this member the leader, whichever member leads now. */

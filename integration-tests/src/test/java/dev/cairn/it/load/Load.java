@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.testing.history.HistoryCheck;
+import dev.cairn.testing.history.KeyValue;
 import dev.cairn.testing.history.Operation;
 import dev.cairn.testing.history.Request;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,12 +57,18 @@ public final class Load implements AutoCloseable {
     /** Starts the clients and watchers. */
     public static Load start(List<String> targets, long seed) {
         Load load = new Load(targets, seed);
-        for (LoadClient client : load.clients) {
-            load.threads.add(new Thread(client, "load-client"));
-        }
-        load.threads.forEach(Thread::start);
+        load.startClients();
         load.keeper.start();
         return load;
+    }
+
+    private void startClients() {
+        threads.clear();
+        for (LoadClient client : clients) {
+            client.resume();
+            threads.add(new Thread(client, "load-client"));
+        }
+        threads.forEach(Thread::start);
     }
 
     private List<ManagedChannel> connect(List<String> targets) {
@@ -115,6 +123,25 @@ public final class Load implements AutoCloseable {
         } finally {
             Uninterruptibles.joinUninterruptibly(reader);
         }
+    }
+
+    /**
+     * Stops the clients for a while. Without a further write or progress request, all leases must end, and each watcher
+     * must get the events that lead to the current state.
+     */
+    public void rest(Duration limit) {
+        watchers.forEach(watcher -> watcher.rest(true));
+        stopClients();
+        await("the end of all leases").atMost(limit).until(operator::seesNoLease);
+        await("the last events")
+                .atMost(limit)
+                .ignoreException(StatusRuntimeException.class)
+                .untilAsserted(() -> {
+                    List<KeyValue> current = operator.readAll();
+                    watchers.forEach(watcher -> watcher.checkState(current));
+                });
+        watchers.forEach(watcher -> watcher.rest(false));
+        startClients();
     }
 
     /** Stops the clients, waits until the watchers have received all events, and checks the complete history. */

@@ -7,6 +7,7 @@ import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.testing.history.HistoryCheck;
+import dev.cairn.testing.history.KeyValue;
 import dev.cairn.testing.history.Messages;
 import dev.cairn.testing.history.Operation;
 import dev.cairn.testing.history.Request;
@@ -71,6 +72,18 @@ final class LoadClient implements Runnable {
             notes.complain("client " + number + " died of " + e);
             throw e;
         }
+    }
+
+    /** Call before it runs again. */
+    void resume() {
+        stopped = false;
+        failing = false;
+    }
+
+    /** A linearizable read of all keys, which is not recorded. */
+    List<KeyValue> readAll() {
+        Response response = Wire.call(members.get(0), new Request.Range(KEYS, KEYS_END), 0, PATIENCE_MILLIS);
+        return ((Response.Found) response.result()).keyValues();
     }
 
     void stop() {

@@ -1,11 +1,14 @@
 package dev.cairn.it.load;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchProgressRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.testing.history.Event;
+import dev.cairn.testing.history.KeyValue;
 import dev.cairn.testing.history.Messages;
 import dev.cairn.testing.history.WatchGuarantees;
 import io.grpc.ManagedChannel;
@@ -16,7 +19,9 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +41,7 @@ final class LoadWatcher {
     private final List<WatchGuarantees.Told> told = new ArrayList<>();
     private int member;
     private int streams;
+    private boolean resting;
     private long next = 1;
     private @Nullable Stream stream;
 
@@ -63,10 +69,10 @@ final class LoadWatcher {
             member = (member + 1) % members.size();
             streams++;
             stream = new Stream(members.get(member));
-        } else if (random.nextInt(60) == 0) {
+        } else if (!resting && random.nextInt(60) == 0) {
             now.close();
             stream = null;
-        } else if (random.nextInt(10) == 0) {
+        } else if (!resting && random.nextInt(10) == 0) {
             now.askProgress();
         }
     }
@@ -81,6 +87,22 @@ final class LoadWatcher {
     /** Whether everything up to a revision has been received, as events or by a progress notification. */
     synchronized boolean isToldUpTo(long revision) {
         return next > revision;
+    }
+
+    /** While it rests, it neither moves nor requests progress, because both make a member look for events again. */
+    synchronized void rest(boolean value) {
+        resting = value;
+    }
+
+    /** Checks that the events so far lead to these key-values, as far as they are watched. */
+    synchronized void checkState(List<KeyValue> current) {
+        Map<String, KeyValue> state = new TreeMap<>();
+        told.forEach(one -> one.events().forEach(event -> state.compute(event.key(), (name, before) -> event.value())));
+        assertThat(state.values())
+                .as("the state according to the events for %s", key)
+                .containsExactlyElementsOf(current.stream()
+                        .filter(each -> end != null || each.key().equals(key))
+                        .toList());
     }
 
     synchronized int streams() {

@@ -17,19 +17,23 @@ public final class FailPointControl {
 
     /** Sends a request to the fail point port of a server; returns the code and the text of the response. */
     public static String call(ServerProcess server, String method, String path, String body) {
+        return request(server, method, server.controlUrl() + "/" + path, body);
+    }
+
+    static String request(ServerProcess server, String method, String url, String body) {
         try {
             HttpResponse<String> answer = CLIENT.send(
-                    HttpRequest.newBuilder(URI.create(server.controlUrl() + "/" + path))
+                    HttpRequest.newBuilder(URI.create(url))
                             .method(method, HttpRequest.BodyPublishers.ofString(body))
                             .timeout(LIMIT)
                             .build(),
                     HttpResponse.BodyHandlers.ofString());
             return (answer.statusCode() + " " + answer.body()).strip();
         } catch (IOException e) {
-            throw new UncheckedIOException(method + " /" + path + "\n" + server.logTail(), e);
+            throw new UncheckedIOException(method + " " + url + "\n" + server.logTail(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new AssertionError("Interrupted while setting a fail point", e);
+            throw new AssertionError("Interrupted during " + method + " " + url, e);
         }
     }
 

@@ -129,6 +129,16 @@ public final class Network implements AutoCloseable {
         sendTo(from, to, "02:00:00:00:00:00");
     }
 
+    /** Drops all packets between this machine and the others. */
+    public void isolate(int machine) {
+        for (int other = 0; other < machines; other++) {
+            if (other != machine) {
+                cut(machine, other);
+                cut(other, machine);
+            }
+        }
+    }
+
     /** Reverts {@link #cut}. */
     public void join(int from, int to) {
         sendTo(from, to, hardware(to));

@@ -116,6 +116,17 @@ public final class ServerProcess implements AutoCloseable {
         return this;
     }
 
+    /** Starts the server through this command, which gets the server's command as further arguments. */
+    public ServerProcess through(String... command) {
+        launcher = List.of(command);
+        return this;
+    }
+
+    /** The status and the text of a page of the client port. */
+    public String page(String path) {
+        return FailPointControl.request(this, "GET", clientUrl() + path, "");
+    }
+
     /** Uses TLS between members, with these flags for every start. */
     public ServerProcess withPeerTls(List<String> tlsFlags) {
         peerTls = List.copyOf(tlsFlags);
@@ -217,6 +228,12 @@ public final class ServerProcess implements AutoCloseable {
         current.descendants().forEach(ProcessHandle::destroyForcibly);
         current.destroyForcibly();
         join(current);
+    }
+
+    /** Sends a signal, such as {@code STOP}. */
+    public void signal(String name) {
+        Command.run(List.of("kill", "-" + name, Long.toString(pid())), START_LIMIT)
+                .success();
     }
 
     /** Sends SIGTERM and waits for the end; returns the exit code as a shell would report it. */
