@@ -1,0 +1,205 @@
+package dev.cairn.it.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.HashKVRequest;
+import dev.cairn.proto.etcdserverpb.HashKVResponse;
+import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The rounds of a soak. In each, all workloads run and a fault occurs. Then all writes stop, and everything must come to
+ * an end without further help: calls, locks, leases, events. Confined to the test's thread.
+ */
+final class Soak implements AutoCloseable {
+    /** The member that is never restarted, so that a leak would show. */
+    static final int SURVIVOR = 0;
+
+    private static final long TICK_MILLIS = 100;
+
+    private enum Fault {
+        NONE,
+        KILL,
+        TERMINATE,
+        PAUSE,
+        ISOLATE,
+        CUT_ONE_WAY,
+    }
+
+    private final Members members;
+    private final SplittableRandom random;
+    private final Observations seen = new Observations();
+    private final History history = new History();
+    private final Workloads workloads = new Workloads();
+    private final List<SoakWatchers> streams = new ArrayList<>();
+    private final SoakWatchers slowStream;
+    private final SoakClient operator;
+    private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
+
+    /** Everything up to this revision is checked. */
+    private long checked = 1;
+
+    private int rounds;
+    private volatile boolean working;
+
+    Soak(Members members, long seed) {
+        this.members = members;
+        random = new SplittableRandom(seed);
+        operator = new SoakClient(members, seen, random.split());
+        List<String> many = Stream.concat(Stream.of(Workloads.HOT), Workloads.RARE_KEYS.stream())
+                .toList();
+        for (int i = 0; i < Members.COUNT; i++) {
+            streams.add(new SoakWatchers("the stream at m" + i, members.connect(i), many, seen, events -> {}));
+        }
+        streams.add(new SoakWatchers("the history", members.connect(1), List.of("/"), seen, history::add));
+        slowStream = new SoakWatchers("the slow stream", members.connect(SURVIVOR), List.of("/"), seen, events -> {});
+        streams.add(slowStream);
+        workloads.prepare(operator);
+        var ignored = ticks.scheduleWithFixedDelay(
+                () -> streams.forEach(SoakWatchers::tick), 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    void runRound() {
+        Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
+        workloads.beginRound(checked, rounds++ % 3 == 1);
+        slowStream.slow(true);
+        working = true;
+        List<Thread> clients = startClients();
+        try {
+            endure(1000, 4000);
+            suffer(fault);
+            endure(2000, 4000);
+        } finally {
+            working = false;
+        }
+        slowStream.slow(false);
+        long stopped = System.nanoTime();
+        clients.forEach(Uninterruptibles::joinUninterruptibly);
+        checkProgress();
+        System.out.printf(
+                "soak: round %d with %s is checked up to revision %d, %d ms after its last step began%n",
+                rounds, fault, checked, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stopped));
+    }
+
+    private List<Thread> startClients() {
+        List<Thread> threads = new ArrayList<>();
+        for (Workloads.Workload workload : workloads.all()) {
+            for (int i = 0; i < workload.threads(); i++) {
+                SoakClient client = new SoakClient(members, seen, random.split());
+                threads.add(new Thread(() -> work(workload, client), "soak-" + workload.name()));
+            }
+        }
+        threads.forEach(Thread::start);
+        return threads;
+    }
+
+    private void work(Workloads.Workload workload, SoakClient client) {
+        try {
+            while (working) {
+                client.attempt(() -> workload.step().accept(client));
+                long think = client.random.nextInt(workload.thinkMillisMax());
+                for (; think > 0 && working; think -= TICK_MILLIS) {
+                    Uninterruptibles.sleepUninterruptibly(Math.min(think, TICK_MILLIS), TimeUnit.MILLISECONDS);
+                }
+            }
+        } catch (RuntimeException | AssertionError e) {
+            seen.found(new AssertionError(workload.name() + ": " + e.getMessage(), e));
+        }
+    }
+
+    private void suffer(Fault fault) {
+        seen.count("fault: " + fault);
+        int member = random.nextInt(Members.COUNT);
+        int other = (member + 1 + random.nextInt(Members.COUNT - 1)) % Members.COUNT;
+        ServerProcess mortal = members.process(member == SURVIVOR ? other : member);
+        switch (fault) {
+            case NONE -> {}
+            case KILL -> mortal.kill();
+            case TERMINATE ->
+                assertThat(mortal.terminate(Members.LIMIT)).as(mortal::logTail).isEqualTo(143);
+            case PAUSE -> members.process(member).signal("STOP");
+            case ISOLATE -> members.network.isolate(member);
+            case CUT_ONE_WAY -> members.network.cut(member, other);
+        }
+        endure(1500, 6000);
+        switch (fault) {
+            case NONE -> {}
+            case KILL, TERMINATE -> mortal.start();
+            case PAUSE -> members.process(member).signal("CONT");
+            case ISOLATE, CUT_ONE_WAY -> members.network.heal();
+        }
+    }
+
+    /** Any duration is suitable: the test is about phases of arbitrary length. */
+    private void endure(int millisMin, int millisMax) {
+        Uninterruptibles.sleepUninterruptibly(random.nextInt(millisMin, millisMax), TimeUnit.MILLISECONDS);
+    }
+
+    private void checkProgress() {
+        eventually(
+                "the end of all leases that are not renewed",
+                () -> assertThat(workloads.haveLeasesEnded(operator)).isTrue());
+        for (int i = 0; i < Members.COUNT; i++) {
+            int member = i;
+            eventually("a read at m" + i, () -> operator.list(operator.at(member), Workloads.HOT, 0));
+        }
+        long revision = seen.returned();
+        eventually("all revisions", () -> assertThat(history.newest()).isGreaterThanOrEqualTo(revision));
+        streams.forEach(stream -> eventually("all events", () -> stream.checkComplete(history, checked, revision)));
+        eventually(
+                "equal hashes",
+                () -> assertThat(IntStream.range(0, Members.COUNT)
+                                .mapToObj(member -> hash(member, revision))
+                                .distinct())
+                        .hasSize(1));
+        seen.checkClaims(history);
+        workloads.checkRound(history, checked, revision);
+        streams.forEach(stream -> stream.forget(revision));
+        history.forgetBefore(revision);
+        checked = revision;
+    }
+
+    private String hash(int member, long revision) {
+        HashKVResponse response = MaintenanceGrpc.newBlockingStub(operator.at(member))
+                .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
+        return response.getHash() + " after the compaction at " + response.getCompactRevision();
+    }
+
+    private void eventually(String what, Runnable check) {
+        await(what)
+                .atMost(Members.LIMIT)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(200))
+                .pollInSameThread()
+                .failFast(() -> {
+                    members.checkRunning();
+                    seen.checkFindings();
+                })
+                .untilAsserted(() -> assertThat(operator.attempt(check))
+                        .as("the calls succeed")
+                        .isTrue());
+    }
+
+    /** How often each call, failure and fault has occurred. */
+    Map<String, AtomicLong> counts() {
+        return seen.counts();
+    }
+
+    @Override
+    public void close() {
+        ticks.shutdownNow();
+    }
+}

@@ -1,0 +1,243 @@
+package dev.cairn.it.soak;
+
+import static dev.cairn.testing.history.Messages.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.proto.etcdserverpb.Compare;
+import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
+import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RangeResponse;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Makes calls at random members and records what their responses claim. A call that fails throws gRPC's exception; its
+ * outcome is unknown. Confined to one thread.
+ */
+final class SoakClient {
+    final SplittableRandom random;
+    final Observations seen;
+
+    private final Members members;
+
+    SoakClient(Members members, Observations seen, SplittableRandom random) {
+        this.members = members;
+        this.seen = seen;
+        this.random = random;
+    }
+
+    /** The connection to any member. */
+    Channel any() {
+        return at(random.nextInt(Members.COUNT));
+    }
+
+    /** The connection to a member. A call on it that is not answered in time is a finding. */
+    Channel at(int member) {
+        ManagedChannel channel = members.channel(member);
+        channel.resetConnectBackoff();
+        return ClientInterceptors.intercept(channel, new ClientInterceptor() {
+            @Override
+            public <Q, R> ClientCall<Q, R> interceptCall(
+                    MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+                seen.count(method.getBareMethodName());
+                return next.newCall(method, options.withDeadlineAfter(Members.LIMIT));
+            }
+        });
+    }
+
+    /** Runs a step. Returns false if a call in it has failed as calls may during a fault. */
+    boolean attempt(Runnable step) {
+        try {
+            step.run();
+            return true;
+        } catch (StatusRuntimeException e) {
+            Status status = e.getStatus();
+            String text = String.valueOf(status.getDescription());
+            assertThat(text).as("a call without an answer").doesNotContain("CallOptions deadline exceeded");
+            boolean ofServer = status.getCause() == null;
+            if (ofServer
+                    && (text.contains("Exception")
+                            || text.contains("corrupt")
+                            || text.contains("space exceeded")
+                            || status.getCode() == Status.Code.INTERNAL)) {
+                throw new AssertionError("a call has failed: " + status, e);
+            }
+            seen.count("failed: " + (ofServer ? text.replaceAll("[0-9]+", "N") : status.getCode()));
+            return false;
+        }
+    }
+
+    /** Repeats a step until it succeeds. */
+    void insist(String what, Runnable step) {
+        await(what)
+                .atMost(Members.LIMIT.multipliedBy(2))
+                .pollDelay(Duration.ZERO)
+                .pollInSameThread()
+                .until(() -> attempt(step));
+    }
+
+    ByteString value(int length) {
+        byte[] value = new byte[length];
+        random.nextBytes(value);
+        // Half of it compresses.
+        Arrays.fill(value, length / 2, length, (byte) 'x');
+        return ByteString.copyFrom(value);
+    }
+
+    void put(String key, int length, long lease) {
+        PutRequest request = PutRequest.newBuilder()
+                .setKey(bytes(key))
+                .setValue(value(length))
+                .setLease(lease)
+                .build();
+        long revision = seen.ordered(
+                        () -> KVGrpc.newBlockingStub(any()).put(request),
+                        put -> put.getHeader().getRevision())
+                .getHeader()
+                .getRevision();
+        claimWritten(request, revision);
+    }
+
+    private void claimWritten(PutRequest put, long revision) {
+        var written = new History.Version(
+                put.getKey().toStringUtf8(), revision, put.getValue().hashCode());
+        seen.claim(history -> assertThat(history.at(written.key(), revision))
+                .as("an acknowledged write")
+                .isEqualTo(written));
+    }
+
+    /** Writes the keys in one transaction, if the first was last changed at this revision; 0 if it does not exist. */
+    void putIfUnchanged(List<String> keys, long guard, int length, long lease) {
+        TxnRequest.Builder request = TxnRequest.newBuilder()
+                .addCompare(Compare.newBuilder()
+                        .setKey(bytes(keys.get(0)))
+                        .setTarget(Compare.CompareTarget.MOD)
+                        .setModRevision(guard));
+        for (String key : keys) {
+            request.addSuccess(RequestOp.newBuilder()
+                    .setRequestPut(PutRequest.newBuilder()
+                            .setKey(bytes(key))
+                            .setValue(value(length))
+                            .setLease(lease)));
+        }
+        TxnResponse response = seen.ordered(
+                () -> KVGrpc.newBlockingStub(any()).txn(request.build()),
+                txn -> txn.getHeader().getRevision());
+        long revision = response.getHeader().getRevision();
+        boolean succeeded = response.getSucceeded();
+        if (succeeded) {
+            request.getSuccessList().forEach(put -> claimWritten(put.getRequestPut(), revision));
+        }
+        seen.claim(history -> {
+            History.Version before = history.at(keys.get(0), succeeded ? revision - 1 : revision);
+            assertThat((before == null ? 0 : before.revision()) == guard)
+                    .as("guard %d of %s at revision %d", guard, before, revision)
+                    .isEqualTo(succeeded);
+        });
+    }
+
+    void delete(String prefix) {
+        DeleteRangeRequest request = DeleteRangeRequest.newBuilder()
+                .setKey(bytes(prefix))
+                .setRangeEnd(bytes(History.endOf(prefix)))
+                .build();
+        DeleteRangeResponse response = seen.ordered(
+                () -> KVGrpc.newBlockingStub(any()).deleteRange(request),
+                deletion -> deletion.getHeader().getRevision());
+        long revision = response.getHeader().getRevision();
+        seen.claim(history -> {
+            assertThat(history.list(prefix, revision))
+                    .as("keys after their deletion")
+                    .isEmpty();
+            if (response.getDeleted() > 0) {
+                assertThat(history.list(prefix, revision - 1).size())
+                        .as("deleted keys")
+                        .isEqualTo(response.getDeleted());
+            }
+        });
+    }
+
+    /** A linearizable read of the first keys with the prefix; of all, for a limit of 0. */
+    RangeResponse list(Channel member, String prefix, int limit) {
+        RangeRequest request = RangeRequest.newBuilder()
+                .setKey(bytes(prefix))
+                .setRangeEnd(bytes(History.endOf(prefix)))
+                .setLimit(limit)
+                .build();
+        RangeResponse response = seen.ordered(
+                () -> KVGrpc.newBlockingStub(member).range(request),
+                range -> range.getHeader().getRevision());
+        long revision = response.getHeader().getRevision();
+        long count = response.getCount();
+        List<History.Version> found =
+                response.getKvsList().stream().map(History.Version::of).toList();
+        seen.claim(history -> {
+            List<History.Version> all = history.list(prefix, revision);
+            assertThat(count)
+                    .as("the count of %s at revision %d", prefix, revision)
+                    .isEqualTo(all.size());
+            assertThat(found)
+                    .as("the keys of %s at revision %d", prefix, revision)
+                    .isEqualTo(limit == 0 ? all : all.subList(0, Math.min(limit, all.size())));
+        });
+        return response;
+    }
+
+    /** The caller chooses the ID, so that it knows the lease even if the call fails. */
+    void grant(long lease, long seconds) {
+        var ignored = LeaseGrpc.newBlockingStub(any())
+                .leaseGrant(LeaseGrantRequest.newBuilder()
+                        .setID(lease)
+                        .setTTL(seconds)
+                        .build());
+    }
+
+    /** Makes sure that the lease does not exist. */
+    void revoke(long lease) {
+        insist("a revocation", () -> {
+            try {
+                var ignored = LeaseGrpc.newBlockingStub(any())
+                        .leaseRevoke(
+                                LeaseRevokeRequest.newBuilder().setID(lease).build());
+            } catch (StatusRuntimeException e) {
+                if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
+                    throw e;
+                }
+            }
+        });
+    }
+
+    /** Returns the seconds that the lease has; 0 if it has ended. */
+    long renew(long lease) {
+        ClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
+                any().newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
+        return ClientCalls.blockingUnaryCall(
+                        call, LeaseKeepAliveRequest.newBuilder().setID(lease).build())
+                .getTTL();
+    }
+}

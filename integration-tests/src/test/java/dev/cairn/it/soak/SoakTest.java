@@ -1,0 +1,72 @@
+package dev.cairn.it.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.cairn.it.process.Network;
+import dev.cairn.testing.Seed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: features that are correct alone stay correct together, and for a long time. Method: see {@link Soak}. Checks
+ * linearizability, equal hashes, progress after each round, and that memory, threads and descriptors stay flat.
+ *
+ * <p>{@code -Dcairn.soak.seconds=} sets the length; by default there are two rounds. {@code -Dcairn.seed=} repeats the
+ * faults and the requests, as far as real processes are repeatable. After a failure, the members' files are kept.
+ */
+@Tag("cluster")
+@Timeout(value = 30, unit = TimeUnit.DAYS)
+class SoakTest {
+    private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("cairn.soak.seconds", 0));
+    private static final int ROUNDS_MIN = 2;
+    private static final int SAMPLES = 30;
+
+    /** The footprint settles within some minutes, so shorter runs take too few samples to be judged. */
+    private static final Duration SAMPLE_INTERVAL_MIN = Duration.ofMinutes(1);
+
+    @Test
+    void shouldKeepAllPromisesUnderAllWorkAndFaults(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+            throws IOException {
+        String missing = Network.missing();
+        assumeTrue(missing == null || !LENGTH.isZero(), "Skipped: " + missing);
+        assertThat(missing).as("a soak that was asked for is not skipped").isNull();
+        long seed = Seed.choose();
+        System.out.println("soak: " + Seed.replay(seed) + ", files in " + directory);
+        try (Network network = Network.of(Members.COUNT);
+                Members members = new Members(network, directory)) {
+            members.start();
+            try (Soak soak = new Soak(members, seed)) {
+                run(soak, new Footprint(members.process(Soak.SURVIVOR).pid()));
+            }
+            try (Stream<Path> files = Files.walk(members.backups)) {
+                assertThat(files.map(Path::toString)).as("backups").anyMatch(file -> file.endsWith(".db"));
+            }
+        }
+    }
+
+    private static void run(Soak soak, Footprint footprint) throws IOException {
+        long interval = Math.max(SAMPLE_INTERVAL_MIN.toNanos(), LENGTH.toNanos() / SAMPLES);
+        long begun = System.nanoTime();
+        long nextSample = begun;
+        for (int round = 0; round < ROUNDS_MIN || System.nanoTime() - begun < LENGTH.toNanos(); round++) {
+            soak.runRound();
+            if (System.nanoTime() - nextSample >= 0) {
+                nextSample += interval;
+                footprint.sample();
+            }
+        }
+        System.out.println("soak: " + soak.counts());
+        System.out.println("soak: " + footprint);
+        footprint.checkFlat();
+    }
+}
