@@ -1,0 +1,181 @@
+package dev.cairn.it.cluster;
+
+import static dev.cairn.testing.history.Messages.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.BufferedReader;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.RandomAccessFile;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Goal: a member that runs out of descriptors, disk, heap or room in its log's pipe goes on serving. */
+@Tag("cluster")
+@Timeout(300)
+class ExhaustionTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void shouldKeepDescriptorsForItsFiles() throws Exception {
+        List<Socket> idle = new ArrayList<>();
+        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory, "--snapshot-count=50")
+                .through("sh", "-c", "ulimit -n 300 && exec \"$@\"", "-")) {
+            server.start();
+            try (Client client = new Client(server)) {
+                client.put("before", "v", 0);
+                for (int i = 0; i < 350; i++) {
+                    idle.add(new Socket("127.0.0.1", server.clientPort()));
+                }
+                assertThat(idle.get(idle.size() - 1).getInputStream().read())
+                        .as("the end of the last connection")
+                        .isNegative();
+                int logged = server.log().length();
+                client.putMany("key", 200);
+                server.await("a snapshot", Group.LIMIT, () -> server.log().indexOf("saved snapshot", logged) > 0);
+                assertThat(server.log()).contains("file descriptors are running out");
+            } finally {
+                for (Socket socket : idle) {
+                    socket.close();
+                }
+            }
+            server.await(
+                    "room for a connection",
+                    Group.LIMIT,
+                    () -> Command.run(Command.etcdctl(server, "get", "a"), Group.LIMIT)
+                                    .exit()
+                            == 0);
+        }
+    }
+
+    @Test
+    void shouldRefuseADefragmentationThatDoesNotFitAndRepeatOneThatDoes() throws Exception {
+        List<String> unshare = List.of("unshare", "--map-root-user", "--mount", "sh", "-c");
+        assumeTrue(
+                Command.run(
+                                        List.of(
+                                                "sh",
+                                                "-c",
+                                                String.join(" ", unshare) + " 'mount -t tmpfs tmpfs " + directory
+                                                        + "'"),
+                                        Group.LIMIT)
+                                .exit()
+                        == 0,
+                "Skipped: needs a mount namespace");
+        Path disk = Files.createDirectory(directory.resolve("data"));
+        List<String> launcher = new ArrayList<>(unshare);
+        launcher.addAll(List.of("mount -t tmpfs -o size=250m,mode=700 tmpfs " + disk + " && exec \"$@\"", "-"));
+        try (ServerProcess server =
+                ServerProcess.prepare(Group.ours(), directory).through(launcher.toArray(String[]::new))) {
+            server.start();
+            try (Client client = new Client(server)) {
+                putMegabytes(client, "a", 30);
+                for (int i = 0; i < 6; i++) {
+                    Command.run(Command.etcdctl(server, "--command-timeout=60s", "defrag"), Group.LIMIT)
+                            .success();
+                }
+                putMegabytes(client, "b", 50);
+                Command.Result refused =
+                        Command.run(Command.etcdctl(server, "--command-timeout=60s", "defrag"), Group.LIMIT);
+                assertThat(refused.err()).contains("no space left on device");
+                putMegabytes(client, "c", 2);
+            }
+        }
+    }
+
+    private static void putMegabytes(Client client, String prefix, int count) {
+        byte[] value = new byte[1 << 20];
+        SplittableRandom random = new SplittableRandom(prefix.hashCode());
+        for (int i = 0; i < count; i++) {
+            random.nextBytes(value);
+            client.put(prefix + i, ByteString.copyFrom(value));
+        }
+    }
+
+    @Test
+    void shouldRefuseLeasedKeysBeforeTheHeapIsFull() {
+        try (ServerProcess server =
+                ServerProcess.prepare(Group.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx100m"))) {
+            server.start();
+            ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
+                    .usePlaintext()
+                    .build();
+            try (Client client = new Client(server)) {
+                long lease = client.grant(3600);
+                assertThatThrownBy(() -> {
+                            for (int batch = 0; batch < 4000; batch++) {
+                                var ignored = KVGrpc.newBlockingStub(channel).txn(leasedKeys(batch, lease));
+                            }
+                        })
+                        .hasMessageContaining("not enough memory for more leases or leased keys");
+                client.put("without a lease", "v", 0);
+                client.revoke(lease);
+                client.put("again", "v", client.grant(60));
+                assertThat(server.log()).doesNotContain("OutOfMemoryError");
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    private static TxnRequest leasedKeys(int batch, long lease) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = 0; i < 125; i++) {
+            txn.addSuccess(RequestOp.newBuilder()
+                    .setRequestPut(PutRequest.newBuilder()
+                            .setKey(bytes("/events/" + batch + "/" + i))
+                            .setLease(lease)));
+        }
+        return txn.build();
+    }
+
+    @Test
+    void shouldDropLogLinesThatNobodyReadsAndSayHowMany() throws IOException {
+        Path fifo = directory.resolve("fifo");
+        Command.run(List.of("mkfifo", fifo.toString()), Group.LIMIT).success();
+        // Opened for writing too, so that the opening does not wait for the server.
+        try (RandomAccessFile pipe = new RandomAccessFile(fifo.toFile(), "rw");
+                ServerProcess server = ServerProcess.start(
+                        Group.ours(), directory, "--log-outputs=stderr," + fifo, "--warning-apply-duration=1ns");
+                Client client = new Client(server)) {
+            String longKey = "k".repeat(30_000);
+            server.await("3 MB of log", Group.LIMIT, () -> {
+                for (int i = 0; i < 50; i++) {
+                    client.put(longKey, "v", 0);
+                }
+                return server.log().length() > 3 << 20;
+            });
+            assertThat(server.page("/livez")).isEqualTo("200 ok");
+            BufferedReader lines = new BufferedReader(
+                    new InputStreamReader(new FileInputStream(pipe.getFD()), StandardCharsets.UTF_8));
+            assertThat(lines.lines()
+                            .filter(line -> line.contains("dropped log lines"))
+                            .findFirst()
+                            .orElseThrow())
+                    .containsPattern("\"lines\":[1-9]");
+        }
+    }
+}
