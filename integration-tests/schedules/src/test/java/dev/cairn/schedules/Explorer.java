@@ -21,7 +21,9 @@ import org.pastalab.fray.core.command.SystemTimeDelegateType;
 final class Explorer {
     static final int FOUND = 3;
 
-    /** Schedules before the first seed. Initializing a class takes steps, which would change the schedule of a replay. */
+    /**
+     * Schedules before the first seed. Initializing a class takes steps, which would change the schedule of a replay.
+     */
     private static final int WARM_UP_SCHEDULES = 30;
 
     /** How far Fray's clock advances with each reading. */

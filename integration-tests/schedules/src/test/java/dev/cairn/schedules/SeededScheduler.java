@@ -13,8 +13,9 @@ import org.pastalab.fray.core.scheduler.POSScheduler;
 import org.pastalab.fray.core.scheduler.Scheduler;
 
 /**
- * The scheduler of one schedule, determined by its seed. It uses one of Fray's two best strategies, POS or PCT. Both may
- * starve a thread that another one polls for, so long schedules go on at random. Fray calls it on one thread at a time.
+ * The scheduler of one schedule, determined by its seed. It uses one of Fray's two best strategies, POS or PCT. Both
+ * may starve a thread that another one polls for, so long schedules go on at random. Fray calls it on one thread at a
+ * time.
  */
 final class SeededScheduler extends Scheduler {
     private static final int UNFAIR_STEPS_MAX = 50_000;

@@ -1,6 +1,7 @@
 /**
  * Tests of the hand-overs between threads, under controlled schedules. Fray runs a scenario on the real classes many
- * times. It lets one thread run at a time, and at each lock, volatile access and wait a scheduler chooses which goes on.
+ * times. It lets one thread run at a time, and at each lock, volatile access and wait a scheduler chooses which goes
+ * on.
  *
  * <p>Read first: {@code Scenario} (what is explored), {@code Schedule} (what a scenario can use), {@code PlantedRace}
  * (what each must find) and {@code SchedulesTest}.

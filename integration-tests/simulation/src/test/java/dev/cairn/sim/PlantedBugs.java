@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 /** The typical mistakes, one at a time. Each one changes the input or the output of the real code. */
 enum PlantedBugs {
     /** A restarted member has lost its vote. */
-    VOTE_NOT_PERSISTED(353, () -> new PlantedBug() {
+    VOTE_NOT_PERSISTED(369, () -> new PlantedBug() {
         @Override
         HardState onRestart(HardState found) {
             return new HardState(found.term(), 0, found.commit());
@@ -31,7 +31,7 @@ enum PlantedBugs {
     }),
 
     /** A leader commits an entry of an older term because a majority has it (figure 8 of the paper). */
-    OLD_TERM_COMMITTED_BY_COUNTING(256, () -> new PlantedBug() {
+    OLD_TERM_COMMITTED_BY_COUNTING(550, () -> new PlantedBug() {
         private final TreeMap<Long, TreeMap<Long, Long>> matchOfTerm = new TreeMap<>();
         private final TreeSet<Long> members = new TreeSet<>();
 
@@ -83,7 +83,7 @@ enum PlantedBugs {
     }),
 
     /** When an entry is replaced, the entries after it remain in the log. */
-    LOG_NOT_TRUNCATED(19, () -> new PlantedBug() {
+    LOG_NOT_TRUNCATED(321, () -> new PlantedBug() {
         @Override
         void replay(List<Entry> entries, Entry entry) {
             if (entry.index() <= entries.size()) {
@@ -109,7 +109,7 @@ enum PlantedBugs {
     }),
 
     /** A member votes for a candidate whose log is outdated. */
-    OUTDATED_CANDIDATE_ELECTED(3, () -> new PlantedBug() {
+    OUTDATED_CANDIDATE_ELECTED(6, () -> new PlantedBug() {
         @Override
         List<Message> onReceive(long to, Message message) {
             boolean asks = message.type() == MessageType.VOTE || message.type() == MessageType.PRE_VOTE;
@@ -123,7 +123,7 @@ enum PlantedBugs {
     }),
 
     /** A member votes twice in one term. */
-    DOUBLE_VOTE(3, () -> new PlantedBug() {
+    DOUBLE_VOTE(7, () -> new PlantedBug() {
         @Override
         List<Message> onSend(long from, Message message) {
             boolean refuses = message.type() == MessageType.VOTE_RESP && message.reject();
@@ -140,7 +140,7 @@ enum PlantedBugs {
     }),
 
     /** A leader that was paused ends leases that its successor has renewed. */
-    LEASE_ENDED_BY_DEPOSED_LEADER(3, () -> new PlantedBug() {
+    LEASE_ENDED_BY_DEPOSED_LEADER(6, () -> new PlantedBug() {
         @Override
         boolean endsLeasesUnconfirmed() {
             return true;

@@ -51,7 +51,7 @@ class PlantedBugsTest {
     /** @return the failure, in one line; null if the run succeeded */
     private static @Nullable String run(long seed, PlantedBug bug, boolean storm) {
         try {
-            new Simulation(seed, bug, storm).run();
+            new Simulation(seed, bug, storm).run(1);
             return null;
         } catch (AssertionError | RuntimeException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();

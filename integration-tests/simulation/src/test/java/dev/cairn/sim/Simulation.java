@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class Simulation {
     private static final long SECOND = 1_000_000_000L;
     private static final long FAULTS_NANOS = 15 * SECOND;
-    private static final int LATER_ROUNDS = 2;
+    private static final int ROUNDS = 3;
     private static final long LATER_FAULTS_NANOS = 3 * SECOND;
     private static final int ELECTIONS_SECONDS_MAX = 60;
     private static final long HEAL_NANOS = 6 * SECOND;
@@ -238,6 +238,10 @@ final class Simulation {
 
     /** @throws AssertionError if any check fails */
     Outcome run() {
+        return run(ROUNDS);
+    }
+
+    Outcome run(int rounds) {
         members.values().forEach(SimMember::start);
         clients.forEach(SimClient::start);
         watchers.forEach(SimWatcher::start);
@@ -251,7 +255,7 @@ final class Simulation {
         }
         scheduler.runUntil(scheduler.now() + FAULTS_NANOS);
         comeToRest();
-        for (int round = 0; round < LATER_ROUNDS; round++) {
+        for (int round = 1; round < rounds; round++) {
             resume();
             scheduler.runUntil(scheduler.now() + LATER_FAULTS_NANOS);
             comeToRest();

@@ -24,8 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Goal: despite faults of processes and their network, clients see one consistent etcd: no acknowledged write is
  * lost, no linearizable read is stale, no watcher misses an event, and the cluster recovers when the faults have ended.
- * Method: three processes on simulated machines, clients and watchers at all of them, one fault after the other, with rests in which all leases must end and all events must arrive; then
- * the checkers of the simulation verify the complete history.
+ * Method: three processes on simulated machines, clients and watchers at all of them, one fault after the other, with
+ * rests in which all leases must end and all events must arrive; then the checkers of the simulation verify the
+ * complete history.
  *
  * <p>One round injects each fault once. {@code -Dcairn.faults.seconds=} adds rounds, each with a new cluster, until the
  * time has elapsed. {@code -Dcairn.seed=} repeats the order of faults and the requests of the clients, as far as real

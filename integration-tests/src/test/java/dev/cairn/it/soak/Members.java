@@ -2,6 +2,7 @@ package dev.cairn.it.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Network;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -20,7 +21,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** The three processes, each on a machine of its own, and a connection to each. Only the connections are thread-safe. */
+/**
+ * The three processes, each on a machine of its own, and a connection to each. Only the connections are thread-safe.
+ */
 final class Members implements AutoCloseable {
     static final int COUNT = 3;
 
@@ -52,12 +55,11 @@ final class Members implements AutoCloseable {
                 .keyManager(clientCertificate.toFile(), clientKey.toFile())
                 .build();
         List<String> tls = new ArrayList<>();
+        tls.addAll(List.of("--peer-client-cert-file=" + clientCertificate, "--peer-client-key-file=" + clientKey));
         for (String port : List.of("--", "--peer-")) {
             tls.addAll(List.of(
                     port + "cert-file=" + certificate,
                     port + "key-file=" + key,
-                    port + "client-cert-file=" + clientCertificate,
-                    port + "client-key-file=" + clientKey,
                     port + "trusted-ca-file=" + ca,
                     port + "client-cert-auth"));
         }
@@ -90,6 +92,14 @@ final class Members implements AutoCloseable {
     }
 
     void start() {
+        // On a busy machine, creating the class cache takes longer than a start may.
+        List<String> prepare = List.of(
+                "env",
+                "CAIRN_PROFILE=",
+                "CAIRN_PREPARE=yes",
+                Programs.ours().toString(),
+                "--listen-peer-urls=https://localhost:2380");
+        Command.run(prepare, LIMIT.multipliedBy(3)).success();
         processes.stream()
                 .map(process -> CompletableFuture.runAsync(process::start, task -> new Thread(task).start()))
                 .toList()
@@ -113,6 +123,12 @@ final class Members implements AutoCloseable {
                 .build();
         channels.add(channel);
         return channel;
+    }
+
+    /** Whether a member has the unfinished copy of a defragmentation. Any thread. */
+    boolean isCopying() {
+        return processes.stream()
+                .anyMatch(process -> Files.exists(process.dataDirectory().resolve("member/lmdb/defragment.tmp")));
     }
 
     void checkRunning() {

@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The rounds of a soak. In each, all workloads run and a fault occurs. Then all writes stop, and everything must come to
- * an end without further help: calls, locks, leases, events. Confined to the test's thread.
+ * The rounds of a soak. In each, all workloads run and a fault occurs. Then all writes stop, and everything must come
+ * to an end without further help: calls, locks, leases, events. Confined to the test's thread.
  */
 final class Soak implements AutoCloseable {
     /** The member that is never restarted, so that a leak would show. */
@@ -90,7 +90,7 @@ final class Soak implements AutoCloseable {
         clients.forEach(Uninterruptibles::joinUninterruptibly);
         checkProgress();
         System.out.printf(
-                "soak: round %d with %s is checked up to revision %d, %d ms after its last step began%n",
+                "soak: round %d with %s is checked up to revision %d, %d ms after its planned end%n",
                 rounds, fault, checked, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stopped));
     }
 
@@ -108,10 +108,10 @@ final class Soak implements AutoCloseable {
 
     private void work(Workloads.Workload workload, SoakClient client) {
         try {
-            while (working) {
+            while (working || workloads.isBulkDue()) {
                 client.attempt(() -> workload.step().accept(client));
                 long think = client.random.nextInt(workload.thinkMillisMax());
-                for (; think > 0 && working; think -= TICK_MILLIS) {
+                for (; think > 0 && (working || workloads.isBulkDue()); think -= TICK_MILLIS) {
                     Uninterruptibles.sleepUninterruptibly(Math.min(think, TICK_MILLIS), TimeUnit.MILLISECONDS);
                 }
             }

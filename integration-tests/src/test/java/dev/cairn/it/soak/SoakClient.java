@@ -101,6 +101,15 @@ final class SoakClient {
                 .until(() -> attempt(step));
     }
 
+    /** Waits until a member copies its store for a defragmentation. That is a short part of it, which chance rarely hits. */
+    void awaitCopy() {
+        await("the copy of a defragmentation")
+                .atMost(Members.LIMIT)
+                .pollInterval(Duration.ofMillis(2))
+                .pollInSameThread()
+                .until(members::isCopying);
+    }
+
     ByteString value(int length) {
         byte[] value = new byte[length];
         random.nextBytes(value);

@@ -82,7 +82,7 @@ final class Workloads {
                 new Workload("lock", 3, 100, this::takeLock),
                 new Workload("quota", 1, 200, this::pressQuota),
                 new Workload("compact", 1, 5000, this::compact),
-                new Workload("defragment", 2, 50, this::defragment),
+                new Workload("defragment", 4, 50, this::defragment),
                 new Workload("snapshot", 1, 200, this::snapshot));
     }
 
@@ -104,6 +104,11 @@ final class Workloads {
         compactable = checked;
         bulkDue = bulk;
         nextRareKey.set(0);
+    }
+
+    /** Whether the large deletion of this round is still to come. All other work goes on beside it. */
+    boolean isBulkDue() {
+        return bulkDue;
     }
 
     /** Whether all leases that are not renewed have ended, with their keys. */
@@ -150,7 +155,6 @@ final class Workloads {
         if (!bulkDue) {
             return;
         }
-        bulkDue = false;
         long lease = client.random.nextBoolean() ? lastLease.incrementAndGet() : 0;
         try {
             if (lease != 0) {
@@ -164,12 +168,21 @@ final class Workloads {
             }
             deletingBulk = true;
             client.attempt(() -> client.list(client.any(), BULK, 0));
+ client.awaitCopy();
         } finally {
+            deleteBulk(client, lease);
+        }
+    }
+
+    private void deleteBulk(SoakClient client, long lease) {
+        try {
             if (lease != 0) {
                 client.revoke(lease);
             }
             client.insist("the deletion", () -> client.delete(BULK));
+        } finally {
             deletingBulk = false;
+            bulkDue = false;
         }
     }
 
@@ -236,7 +249,7 @@ final class Workloads {
 
     /** Now and then, and all the time around a large deletion. */
     private void defragment(SoakClient client) {
-        if (deletingBulk || client.random.nextInt(1000) == 0) {
+        if (deletingBulk || client.random.nextInt(2000) == 0) {
             var ignored =
                     MaintenanceGrpc.newBlockingStub(client.any()).defragment(DefragmentRequest.getDefaultInstance());
         }
