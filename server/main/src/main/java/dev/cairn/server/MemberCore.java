@@ -72,7 +72,8 @@ import org.slf4j.LoggerFactory;
 /**
  * One member without sockets and threads: the stores, the Raft core and the loops, which the creator runs as duties.
  * Nothing is started here. The creator must run {@link #raftLoop}, {@link #log} and {@link #apply}, together or each on
- * its own thread, {@link #flushing} on another thread, {@link #duties} on the housekeeping thread, and {@link #stallHandOver} on a thread that never blocks.
+ * its own thread, {@link #flushing} on another thread, {@link #duties} on the housekeeping thread, and
+ * {@link #stallHandOver} on a thread that never blocks.
  *
  * <p>Created by one thread; the parts document their own threading rules. It does not own what {@link Bootstrap} has
  * opened.

@@ -43,8 +43,8 @@ public interface Backend extends AutoCloseable {
     BackendFigures figures();
 
     /**
-     * Rewrites the storage without its free pages. The caller excludes writers and {@link #close} meanwhile, and
-     * has closed the result of the previous call. Readers continue.
+     * Rewrites the storage without its free pages. The caller excludes writers and {@link #close} meanwhile.
+     * Readers continue.
      *
      * @param pace called between two steps with the duration of the last one in nanoseconds; may block, to give other
      *     threads access to the disk

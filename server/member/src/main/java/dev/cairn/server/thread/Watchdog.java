@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Time</b> is counted in samples, so a pause of the whole process is no stall.
  *
- * <p><b>Deadlock or slow disk.</b> A loop may wait for the disk itself, or for a thread that does. Either way one thread
- * stays in a system call. So a stall is a deadlock if it lasts for a second limit, during which each thread was seen
- * waiting for other threads at least once. Unlike the JVM's own detection, this also covers conditions, futures and
- * semaphores. An endless computation looks like a slow disk.
+ * <p><b>Deadlock or slow disk.</b> A loop may wait for the disk itself, or for a thread that does. Either way one
+ * thread stays in a system call. So a stall is a deadlock if it lasts for a second limit, during which each thread was
+ * seen waiting for other threads at least once. Unlike the JVM's own detection, this also covers conditions, futures
+ * and semaphores. An endless computation looks like a slow disk.
  */
 public final class Watchdog implements Duty {
     static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

@@ -16,6 +16,9 @@ interface LogOutput {
     /** Waits until the lines of all earlier calls have reached their destination. Any thread. */
     default void awaitWritten(Duration limit) {}
 
+    /** Waits until further lines would not be queued for long. Any thread. */
+    default void awaitRoom() {}
+
     /** Writes to a stream, one write per line. */
     final class Stream implements LogOutput {
         private final OutputStream stream;

@@ -5,6 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutputAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     private static final Duration FLUSH_LIMIT = Duration.ofSeconds(1);
-    private static final Duration UNLIMITED = Duration.ofNanos(Long.MAX_VALUE);
 
     private final LineEncoder encoder;
     private final LogOutput[] outputs;
@@ -55,29 +55,25 @@ final class OutputAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         } finally {
             lock.unlock();
         }
-        if (Logs.isAudit(event)) {
-            // The audit has a thread and a bound of its own, and responses may wait for its lines.
-            awaitWritten(UNLIMITED);
-        } else if (Logs.isFatal(event) || exiting) {
+        if (Logs.isFatal(event) || exiting) {
             flush();
+        } else if (Logs.isAudit(event)) {
+            // The audit has a thread and a bound of its own, and records what it drops.
+            Arrays.stream(outputs).forEach(LogOutput::awaitRoom);
         }
     }
 
     /** Waits a short time for the lines that are queued. */
     void flush() {
-        awaitWritten(FLUSH_LIMIT);
+        for (LogOutput output : outputs) {
+            output.awaitWritten(FLUSH_LIMIT);
+        }
     }
 
     /** The process is about to end: from now on, each line is flushed. */
     void onExit() {
         exiting = true;
         flush();
-    }
-
-    private void awaitWritten(Duration limit) {
-        for (LogOutput output : outputs) {
-            output.awaitWritten(limit);
-        }
     }
 
     private void write(LogOutput output, ILoggingEvent event, byte[] line) {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +31,8 @@ final class QueuedOutput implements LogOutput {
     private long dropped;
     private long written;
 
-    // Guarded by the lock. The line that a caller has waited for in vain, and how long. Others do not repeat that wait.
+    /** The line that a caller has waited for in vain. Others do not repeat that wait. Guarded by the lock. */
     private long blockedAt = -1;
-    private Duration blockedFor = Duration.ZERO;
 
     /** @param onDropped receives the number of dropped lines, on the writer's thread */
     QueuedOutput(LogOutput output, LongConsumer onDropped) {
@@ -57,26 +57,34 @@ final class QueuedOutput implements LogOutput {
 
     @Override
     public void awaitWritten(Duration limit) {
-        long begun = System.nanoTime();
         synchronized (lock) {
             long wanted = written + lines.size();
-            if (blockedAt == written && limit.compareTo(blockedFor) <= 0) {
-                return;
-            }
-            long before = written;
-            try {
-                long left;
-                while (written < wanted && (left = limit.toNanos() - (System.nanoTime() - begun)) > 0) {
-                    TimeUnit.NANOSECONDS.timedWait(lock, left);
-                }
-                if (written == before && written < wanted) {
-                    blockedAt = written;
-                    blockedFor = limit;
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+            if (blockedAt != written && !await(() -> written >= wanted, limit.toNanos())) {
+                blockedAt = written;
             }
         }
+    }
+
+    @Override
+    public void awaitRoom() {
+        synchronized (lock) {
+            // Half of the queue is left for lines that cannot wait.
+            await(() -> bytes < BYTES_MAX / 2, Long.MAX_VALUE);
+        }
+    }
+
+    /** Returns whether the condition holds. The lock is held. */
+    private boolean await(BooleanSupplier condition, long limitNanos) {
+        long begun = System.nanoTime();
+        try {
+            long left;
+            while (!condition.getAsBoolean() && (left = limitNanos - (System.nanoTime() - begun)) > 0) {
+                TimeUnit.NANOSECONDS.timedWait(lock, left);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return condition.getAsBoolean();
     }
 
     private void writeAll() {

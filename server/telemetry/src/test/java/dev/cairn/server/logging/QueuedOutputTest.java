@@ -45,8 +45,7 @@ class QueuedOutputTest {
         assertThat(written).isEmpty();
 
         readable.complete(null);
-        output.awaitWritten(Duration.ofMinutes(1));
-        assertThat(written).isEqualTo(IntStream.rangeClosed(0, FITTING).boxed().toList());
         assertThat(dropped.join()).isEqualTo(7);
+        assertThat(written).isEqualTo(IntStream.rangeClosed(0, FITTING).boxed().toList());
     }
 }

@@ -29,16 +29,16 @@ import org.lmdbjava.Meta;
 /**
  * A backend in one LMDB environment. Thread-safe as described in {@link Backend}.
  *
- * <p><b>Readers never wait</b> for a change of the environment. Every transaction counts as a user of the environment in
- * which it began, and that environment stays open until its last user has left.
+ * <p><b>Readers never wait</b> for a change of the environment. Every transaction counts as a user of the environment
+ * in which it began, and that environment stays open until its last user has left.
  *
  * <p><b>Pooled readers.</b> Read transactions are reset and renewed instead of created anew, which halves the cost of a
  * get. Environments are opened with {@code MDB_NOTLS}, so that any thread can renew a transaction. There are at most
  * {@link #READERS_MAX} readers at a time; further ones wait.
  *
  * <p><b>Defragmentation.</b> A {@link CompactingCopy} is written to a subdirectory, synced and opened. Then its
- * files are renamed over the old ones, and new transactions use it. Each of the files is complete at any moment, and both contain
- * the same pairs, because the caller excludes writers. Files left by a crash are deleted at the next open.
+ * files are renamed over the old ones, and new transactions use it. Each of the files is complete at any moment, and
+ * both contain the same pairs, because the caller excludes writers. Files left by a crash are deleted at the next open.
  */
 public final class LmdbBackend implements Backend {
     /**
@@ -57,7 +57,6 @@ public final class LmdbBackend implements Backend {
     private final boolean loading;
 
     private final List<TableRef> tables;
-
     private final Semaphore readers = new Semaphore(READERS_MAX);
 
     /** The directory of the files. Changes when they are moved. */
@@ -254,6 +253,8 @@ public final class LmdbBackend implements Backend {
 
     @Override
     public Retired defragment(LongConsumer pace) {
+        // Still open only if the last call failed after its swap.
+        previous.close();
         Path copy = directory.resolve(COPY_DIRECTORY);
         LmdbEnvironment before = enter();
         try {
