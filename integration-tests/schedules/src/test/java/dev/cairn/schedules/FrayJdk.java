@@ -76,6 +76,7 @@ final class FrayJdk {
     /**
      * Runs the {@link Explorer}.
      *
+     * @param schedulesMax -1 for as many as the time allows
      * @param directory for its files; classes in it replace those of the product
      */
     Ending explore(Scenario scenario, long firstSeed, int schedulesMax, int secondsMax, Path directory)

@@ -29,7 +29,7 @@ enum PlantedRace {
     /** A reader misses changes that are flushed and dropped between its two steps. */
     TRANSACTION_BEFORE_OVERLAY(
             Scenario.STORE,
-            1,
+            700,
             "one revision",
             new Edit(
                     Sources.STORE + "StoreState.java",
@@ -64,7 +64,7 @@ enum PlantedRace {
                     Sources.MEMBER + "thread/DutyThread.java", "if (round() == 0 && !stopping) {", "if (!stopping) {")),
     PROPOSAL_AFTER_STOP(
             Scenario.STOP,
-            27,
+            58,
             "answers",
             new Edit(Sources.MEMBER + "loop/Proposals.java", "} else if (stopped) {", "} else if (wasStopped) {"),
             new Edit(

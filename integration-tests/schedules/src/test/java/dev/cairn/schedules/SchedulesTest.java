@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SchedulesTest {
     private static final int SECONDS = Integer.getInteger("cairn.schedules.seconds", 4);
     private static final String ONLY = System.getProperty("cairn.schedules.only", "");
-    private static final int PLANTED_SECONDS_MAX = 300;
+    private static final int SEARCH_SECONDS_MAX = 300;
 
     private static FrayJdk jdk;
 
@@ -48,7 +48,9 @@ class SchedulesTest {
     @ParameterizedTest
     @MethodSource("scenarios")
     void shouldDoAllWorkInEverySchedule(Scenario scenario, @TempDir Path directory) throws Exception {
-        FrayJdk.Ending ending = jdk.explore(scenario, Seed.choose(), Seed.isGiven() ? 1 : -1, SECONDS, directory);
+        FrayJdk.Ending ending = Seed.isGiven()
+                ? jdk.explore(scenario, Seed.choose(), 1, SEARCH_SECONDS_MAX, directory)
+                : jdk.explore(scenario, Seed.choose(), -1, SECONDS, directory);
         assertThat(ending.status())
                 .as("repeat with -Dcairn.schedules.only=%s -Dcairn.seed=SEED%n%s", scenario, ending.errors())
                 .isZero();
@@ -59,7 +61,7 @@ class SchedulesTest {
     @MethodSource("races")
     void shouldFindThePlantedRace(PlantedRace race, @TempDir Path directory) throws Exception {
         race.compileTo(directory);
-        FrayJdk.Ending ending = jdk.explore(race.scenario, race.knownSeed, -1, PLANTED_SECONDS_MAX, directory);
+        FrayJdk.Ending ending = jdk.explore(race.scenario, race.knownSeed, -1, SEARCH_SECONDS_MAX, directory);
         assertThat(ending.status()).as(ending.errors()).isEqualTo(Explorer.FOUND);
         assertThat(ending.errors()).contains(race.symptom);
         ending.errors()

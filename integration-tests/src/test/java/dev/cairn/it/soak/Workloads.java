@@ -168,7 +168,7 @@ final class Workloads {
             }
             deletingBulk = true;
             client.attempt(() -> client.list(client.any(), BULK, 0));
- client.awaitCopy();
+            client.awaitCopy();
         } finally {
             deleteBulk(client, lease);
         }
