@@ -57,6 +57,7 @@ final class LeaseScenario {
                 (request, completion) -> apply.execute(() -> revoke(request, completion)),
                 completion -> apply.execute(() -> completion.complete(0L)),
                 () -> leads,
+                this::promotedTerm,
                 house::wake,
                 () -> nowNanos,
                 lease -> {});
@@ -104,6 +105,10 @@ final class LeaseScenario {
         apply.shutdown();
     }
 
+    private long promotedTerm() {
+        return role.promotedTerm();
+    }
+
     private void lead(long term) {
         leads = true;
         role.lead(term);
@@ -135,6 +140,10 @@ final class LeaseScenario {
     }
 
     private void revoke(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+        if (completion.isAbandoned()) {
+            completion.fail(EtcdError.REQUEST_CANCELED);
+            return;
+        }
         long lease = request.getLeaseRevoke().getID();
         try {
             lessor.revoke(lease);

@@ -101,7 +101,10 @@ final class SoakClient {
                 .until(() -> attempt(step));
     }
 
-    /** Waits until a member copies its store for a defragmentation. That is a short part of it, which chance rarely hits. */
+    /**
+     * Waits until a member copies its store for a defragmentation. That is a short part of it, which chance rarely
+     * hits.
+     */
     void awaitCopy() {
         await("the copy of a defragmentation")
                 .atMost(Members.LIMIT)

@@ -201,6 +201,7 @@ final class MemberCore {
                         new RootProposer(own, users),
                         reads,
                         () -> status.leader() == memberId,
+                        this::promotedTerm,
                         environment::wakeHouse,
                         clock,
                         lease -> {
@@ -360,6 +361,10 @@ final class MemberCore {
         queueMetrics.follow(watches);
         queueMetrics.follow(store);
         authentication.show(queueMetrics);
+    }
+
+    private long promotedTerm() {
+        return leases.promotedTerm();
     }
 
     private static LessorOptions leaseOptions(ServerConfig config) {

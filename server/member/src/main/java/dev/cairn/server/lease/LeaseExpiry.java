@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * Proposes revocations of expired leases and checkpoints of long ones, as the lessor reports them. Thread-safe.
@@ -43,6 +44,7 @@ public final class LeaseExpiry implements ExpirySink {
     private final Proposer proposer;
     private final ReadGate reads;
     private final BooleanSupplier leads;
+    private final LongSupplier promotedTerm;
     private final Runnable wake;
     private final Round round;
     private final AtomicInteger checkpoints = new AtomicInteger();
@@ -53,6 +55,7 @@ public final class LeaseExpiry implements ExpirySink {
 
     /**
      * @param leads whether this member leads, as far as it knows
+     * @param promotedTerm see {@link LeaseRole#promotedTerm}
      * @param wake wakes the thread that scans for expired leases
      * @param onRevoked receives each expired lease right after its revocation is applied; must not block
      */
@@ -60,6 +63,7 @@ public final class LeaseExpiry implements ExpirySink {
             Proposer proposer,
             ReadGate reads,
             BooleanSupplier leads,
+            LongSupplier promotedTerm,
             Runnable wake,
             NanoClock clock,
             LongConsumer onRevoked) {
@@ -69,6 +73,7 @@ public final class LeaseExpiry implements ExpirySink {
         this.proposer = proposer;
         this.reads = reads;
         this.leads = leads;
+        this.promotedTerm = promotedTerm;
         this.wake = wake;
         this.round = new Round(clock.nanos());
     }
@@ -116,6 +121,7 @@ public final class LeaseExpiry implements ExpirySink {
     }
 
     private void propose(InternalRaftRequest.Builder request, Runnable applied, Runnable settled) {
+        long term = promotedTerm.getAsLong();
         proposer.propose(request, new Completion<MessageLite>() {
             @Override
             public void complete(MessageLite ignored) {
@@ -129,12 +135,12 @@ public final class LeaseExpiry implements ExpirySink {
             }
 
             /**
-             * Drops the request if this member no longer leads. Forwarded to another leader, it could revoke a lease
-             * which that leader has renewed.
+             * Drops the request if the leadership in which it was made has ended. In a later term, at another leader or
+             * here, it could revoke a lease which has been renewed since.
              */
             @Override
             public boolean isAbandoned() {
-                return !leads.getAsBoolean();
+                return !leads.getAsBoolean() || term == LeaseRole.NO_TERM || term != promotedTerm.getAsLong();
             }
         });
     }

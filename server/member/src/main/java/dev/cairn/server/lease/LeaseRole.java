@@ -12,7 +12,7 @@ import dev.cairn.server.thread.Duty;
  * only now could end a lease that this leader has just renewed. (etcd renews leases immediately.)
  */
 public final class LeaseRole implements Duty {
-    private static final long NO_TERM = 0;
+    static final long NO_TERM = 0;
     private static final int TICKS_PER_TIMEOUT = 8;
 
     private final Lessor lessor;
@@ -46,7 +46,13 @@ public final class LeaseRole implements Duty {
      * ended, and must not answer requests in between.
      */
     private boolean leads() {
-        return promotedTerm != NO_TERM && promotedTerm == leadingTerm;
+        return promotedTerm() != NO_TERM;
+    }
+
+    /** The term for which the lessor is promoted; 0 if that leadership has ended, or there is none. Any thread. */
+    public long promotedTerm() {
+        long term = promotedTerm;
+        return term == leadingTerm ? term : NO_TERM;
     }
 
     /** This member has become the leader in this term. Raft loop. */

@@ -19,11 +19,18 @@ class LeaseExpiryTest {
 
     private long now = -5 * MILLISECOND;
     private boolean leading = true;
+    private long term = 1;
     private int wakes;
     private final Deque<Completion<MessageLite>> proposed = new ArrayDeque<>();
     private final List<Completion<Long>> questions = new ArrayList<>();
     private final LeaseExpiry expiry = new LeaseExpiry(
-            this::propose, questions::add, () -> this.leading, () -> this.wakes++, () -> this.now, lease -> {});
+            this::propose,
+            questions::add,
+            () -> this.leading,
+            () -> this.term,
+            () -> this.wakes++,
+            () -> this.now,
+            lease -> {});
 
     @Test
     void shouldProposeNothingBeforeLeadershipIsConfirmed() {
@@ -99,6 +106,11 @@ class LeaseExpiryTest {
         assertThat(waiting.isAbandoned()).isFalse();
         leading = false;
         assertThat(waiting.isAbandoned()).as("it would be forwarded").isTrue();
+        leading = true;
+        term++;
+        assertThat(waiting.isAbandoned())
+                .as("the lease has a new life in this term")
+                .isTrue();
     }
 
     /** Fills a round and leaves its proposals in flight. */
