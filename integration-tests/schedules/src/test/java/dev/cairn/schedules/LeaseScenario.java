@@ -42,6 +42,7 @@ final class LeaseScenario {
     private final DutyThread house;
     private final Lessor lessor;
     private final LeaseRole role;
+    private final LeaseExpiry expiry;
 
     private final Map<Long, Long> renewedNanos = new HashMap<>();
     private final Map<Long, Long> revokedNanos = new HashMap<>();
@@ -53,7 +54,7 @@ final class LeaseScenario {
         this.schedule = schedule;
         apply = schedule.newLoop("apply");
         house = new DutyThread(schedule.threads, "house", Explorer::report);
-        LeaseExpiry expiry = new LeaseExpiry(
+        expiry = new LeaseExpiry(
                 (request, completion) -> apply.execute(() -> revoke(request, completion)),
                 completion -> apply.execute(() -> completion.complete(0L)),
                 () -> leads,
@@ -73,12 +74,18 @@ final class LeaseScenario {
         schedule.awaitIdle();
         advance(SECOND);
         advance(SECOND - 1);
+        if (!schedule.oneIn(4)) {
+            // With a recent confirmation, the first scan after the expiry proposes the revocation.
+            expiry.isConfirmedSince(nowNanos);
+        }
         schedule.awaitIdle();
 
-        schedule.start("renew", () -> renew(1));
+        // The caller has read the clock just before the expiry.
+        long asked = nowNanos;
+        schedule.start("renew", () -> renew(1, asked));
         if (schedule.oneIn(2)) {
             apply.execute(() -> grant(2));
-            schedule.start("renew again", () -> renew(2));
+            schedule.start("renew again", () -> renew(2, nowNanos));
         }
         boolean elects = schedule.oneIn(3);
         advance(SECOND / 2 + 1);
@@ -120,12 +127,12 @@ final class LeaseScenario {
         house.wake();
     }
 
-    private void renew(long lease) {
-        long asked = nowNanos;
+    private void renew(long lease, long asked) {
         Renewal.State state = lessor.renew(lease, asked).state();
         if (state == Renewal.State.RENEWED) {
             renewedNanos.put(lease, asked);
         } else if (state == Renewal.State.EXPIRED) {
+            assertThat(lease).as("the lease that has expired").isEqualTo(1);
             unsettled.add(lease);
             lessor.whenSettled(lease, () -> unsettled.remove(Long.valueOf(lease)));
         }

@@ -71,15 +71,15 @@ enum PlantedRace {
                     Sources.MEMBER + "loop/Proposals.java",
                     "long id = ids.next();",
                     "boolean wasStopped = stopped; long id = ids.next();")),
-    /** A renewal checks the expiry and sets it in two steps. */
-    RENEWAL_AFTER_EXPIRY(
+    /** Renewals can find a lease before it has its expiry. */
+    LEASE_WITHOUT_EXPIRY(
             Scenario.LEASES,
-            4279,
-            "renewed",
+            31,
+            "has expired",
             new Edit(
-                    "lease/src/main/java/dev/cairn/lease/Lease.java",
-                    "if (EXPIRY.compareAndSet(this, expiry, newExpiryNanos)) {",
-                    "if (EXPIRY.getAndSet(this, newExpiryNanos) != 0) {")),
+                    "lease/src/main/java/dev/cairn/lease/Lessor.java",
+                    "tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, lease.ttlSeconds, 0));",
+                    "leases.put(id, lease);")),
     /** The writer accepts new work only after it has looked at the queue. */
     RECORD_LEFT_BEHIND(
             Scenario.AUDIT,
