@@ -62,8 +62,8 @@ class ErrorsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String ABSENT_URL = "http://127.0.0.1:9";
     private static final String SECOND_URL = "http://127.0.0.1:10";
-    /** Together they exceed the 64 MiB that may be queued for the log. */
-    private static final int LARGE_REQUESTS = 60;
+    /** Together they exceed the 192 MiB of large requests that may be queued at most. */
+    private static final int LARGE_REQUESTS = 160;
 
     private static final int LARGE_BYTES = 1_400_000;
     private static final int SIGTERM_EXIT = 143;
