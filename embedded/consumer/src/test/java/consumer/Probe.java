@@ -16,6 +16,8 @@ import java.util.stream.Stream;
 
 /** Programs that need a JVM of their own. Each prints what it has found. */
 public final class Probe {
+    private static final int READINGS = 20;
+
     private static final String PUT = "{\"key\":\"YQ==\",\"value\":\"" + "QUFB".repeat(2000) + "\"}";
 
     private Probe() {}
@@ -70,15 +72,26 @@ public final class Probe {
         }
     }
 
+    /** The lowest of several readings: the JVM's own threads open files for a moment, but a leak stays. */
     private static long openFiles() throws IOException {
-        try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
-            return files.count();
+        long least = Long.MAX_VALUE;
+        for (int i = 0; i < READINGS; i++) {
+            try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
+                least = Math.min(least, files.count());
+            }
         }
+        return least;
     }
 
+    /** The lowest of several readings, because other threads may allocate right after a collection. */
     private static long usedBytes() {
-        System.gc();
-        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+        Runtime runtime = Runtime.getRuntime();
+        long least = Long.MAX_VALUE;
+        for (int i = 0; i < READINGS; i++) {
+            System.gc();
+            least = Math.min(least, runtime.totalMemory() - runtime.freeMemory());
+        }
+        return least;
     }
 
     private static void disk(Path directory) throws IOException {
