@@ -28,11 +28,11 @@
     <module>support/failpoint</module>
     <module>support/files</module>
     <module>support/virtual</module>
-    <module>raft/core</module>
-    <module>raft/log</module>
-    <module>raft/transport</module>
-    <module>mvcc/store</module>
-    <module>mvcc/bbolt</module>
+    <module>raft</module>
+    <module>wal</module>
+    <module>peers</module>
+    <module>mvcc</module>
+    <module>bbolt</module>
     <module>lease</module>
     <module>watch</module>
     <module>auth</module>
@@ -156,7 +156,7 @@
       </dependency>
       <dependency>
         <groupId>dev.cairn</groupId>
-        <artifactId>cairn-test-support</artifactId>
+        <artifactId>cairn-testing</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

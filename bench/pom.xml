@@ -27,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-test-support</artifactId>
+      <artifactId>cairn-testing</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -18,7 +18,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-test-support</artifactId>
+      <artifactId>cairn-testing</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -148,7 +148,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-test-support</artifactId>
+      <artifactId>cairn-testing</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>cairn-test-support</artifactId>
+  <artifactId>cairn-testing</artifactId>
 
   <dependencies>
     <!-- For histories, and for gRPC's API; modules without it do not get it. -->

@@ -106,7 +106,7 @@ enum PlantedRace {
 
     private static final class Sources {
         static final Path ROOT = Path.of("..", "..");
-        static final String STORE = "mvcc/store/src/main/java/dev/cairn/mvcc/";
+        static final String STORE = "mvcc/src/main/java/dev/cairn/mvcc/";
         static final String MEMBER = "server/member/src/main/java/dev/cairn/server/";
     }
 

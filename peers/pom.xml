@@ -7,39 +7,26 @@
     <groupId>dev.cairn</groupId>
     <artifactId>cairn</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>cairn-mvcc</artifactId>
+  <artifactId>cairn-peers</artifactId>
 
   <dependencies>
-    <dependency>
-      <groupId>org.pcollections</groupId>
-      <artifactId>pcollections</artifactId>
-    </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-failpoint</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-files</artifactId>
+      <artifactId>cairn-raft</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-proto</artifactId>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.lmdbjava</groupId>
-      <artifactId>lmdbjava</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.github.jnr</groupId>
-      <artifactId>jnr-ffi</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.github.luben</groupId>
-      <artifactId>zstd-jni</artifactId>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -47,7 +34,12 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-test-support</artifactId>
+      <artifactId>cairn-proto</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-testing</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

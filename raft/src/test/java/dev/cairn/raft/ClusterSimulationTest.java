@@ -60,7 +60,7 @@ class ClusterSimulationTest {
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(
                     simulation + " failed; the end of what happened:\n" + simulation.trace()
-                            + "run again: ./mvnw test -pl raft/core -Dtest=ClusterSimulationTest -Dcairn.raft.seed="
+                            + "run again: ./mvnw test -pl raft -Dtest=ClusterSimulationTest -Dcairn.raft.seed="
                             + seed
                             + " -Dcairn.raft.events=" + EVENTS,
                     e);

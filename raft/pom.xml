@@ -7,7 +7,6 @@
     <groupId>dev.cairn</groupId>
     <artifactId>cairn</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>cairn-raft</artifactId>
@@ -19,7 +18,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-test-support</artifactId>
+      <artifactId>cairn-testing</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
