@@ -25,6 +25,9 @@
     <module>proto</module>
     <module>support/testing</module>
     <module>support/threads</module>
+    <module>support/json</module>
+    <module>support/crypto</module>
+    <module>support/dns</module>
     <module>support/failpoint</module>
     <module>support/files</module>
     <module>support/virtual</module>
@@ -162,6 +165,21 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-threads</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-json</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-crypto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-dns</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -31,6 +31,9 @@ class ModuleBordersTest {
                     "dev.cairn.threads",
                     "dev.cairn.failpoint",
                     "dev.cairn.files",
+                    "dev.cairn.json",
+                    "dev.cairn.crypto",
+                    "dev.cairn.dns",
                     "dev.cairn.raft",
                     "dev.cairn.peers",
                     "dev.cairn.wal",
@@ -52,6 +55,9 @@ class ModuleBordersTest {
             "threads",
             "failpoint",
             "files",
+            "json",
+            "crypto",
+            "dns",
             "raft",
             "peers",
             "wal",
@@ -190,12 +196,7 @@ class ModuleBordersTest {
 
     @Test
     void shouldKeepTheLayersOfTheServerApart() {
-        String[] config = {
-            "dev.cairn.server.config..",
-            "dev.cairn.server.names..",
-            "dev.cairn.server.digest..",
-            "dev.cairn.server.certificate.."
-        };
+        String[] config = {"dev.cairn.server.config.."};
         String[] telemetry = {"dev.cairn.server.metrics..", "dev.cairn.server.logging..", "dev.cairn.server.systemd.."};
         String[] transport = {
             "dev.cairn.server.http..",
@@ -209,7 +210,8 @@ class ModuleBordersTest {
                 .resideInAnyPackage(config)
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("dev.cairn..")
-                        .and(not(resideInAnyPackage(config).or(resideInAnyPackage("dev.cairn.files")))))
+                        .and(not(resideInAnyPackage(config)
+                                .or(resideInAnyPackage("dev.cairn.files", "dev.cairn.json")))))
                 .because("tools read options without the rest of the server")
                 .check(CLASSES);
         noClasses()

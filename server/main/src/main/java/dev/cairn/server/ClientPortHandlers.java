@@ -1,13 +1,13 @@
 package dev.cairn.server;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.RangeResult;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.certificate.PeerCertificate;
 import dev.cairn.server.config.ConsoleMode;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.console.ConsolePages;

@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import dev.cairn.auth.AuthSnapshot;
+import dev.cairn.dns.SystemNames;
 import dev.cairn.files.FileFailures;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.MvccStore;
@@ -30,7 +31,6 @@ import dev.cairn.server.membership.Promotion;
 import dev.cairn.server.membership.RaftGroup;
 import dev.cairn.server.metrics.CairnMetrics;
 import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.names.SystemNames;
 import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.peer.PeerReports;
 import dev.cairn.server.peer.SnapshotExchange;

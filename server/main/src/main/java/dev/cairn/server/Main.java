@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.dns.SystemNames;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.files.FileFailures;
 import dev.cairn.mvcc.StoreOptions;
@@ -17,7 +18,6 @@ import dev.cairn.server.discovery.DiscoveryAdvice;
 import dev.cairn.server.logging.Logs;
 import dev.cairn.server.logging.StartConfigurator;
 import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.names.SystemNames;
 import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.systemd.ServiceManager;
 import dev.cairn.server.thread.ThreadStacks;

@@ -1,7 +1,7 @@
 package dev.cairn.proxy;
 
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.UnknownNameException;
+import dev.cairn.dns.Names;
+import dev.cairn.dns.UnknownNameException;
 import dev.cairn.server.tls.TlsException;
 import dev.cairn.server.tls.UpstreamTls;
 import java.io.IOException;

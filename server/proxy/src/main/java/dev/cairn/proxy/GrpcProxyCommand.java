@@ -1,5 +1,8 @@
 package dev.cairn.proxy;
 
+import dev.cairn.dns.Names;
+import dev.cairn.dns.SystemNames;
+import dev.cairn.dns.UnknownNameException;
 import dev.cairn.proxy.flags.Flag;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.proxy.flags.StartCommand;
@@ -12,9 +15,6 @@ import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.config.Subcommand;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.logging.Logs;
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.SystemNames;
-import dev.cairn.server.names.UnknownNameException;
 import dev.cairn.server.net.ClientPort;
 import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.profile.ProfilePages;

@@ -1,13 +1,13 @@
 package dev.cairn.proxy;
 
+import dev.cairn.dns.Names;
+import dev.cairn.dns.UnknownNameException;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.Notice;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.UnknownNameException;
 import dev.cairn.server.tls.SelfSignedCertificate;
 import dev.cairn.server.tls.TlsException;
 import java.nio.file.Path;

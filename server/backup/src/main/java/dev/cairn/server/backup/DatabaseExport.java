@@ -1,10 +1,10 @@
 package dev.cairn.server.backup;
 
+import dev.cairn.crypto.Digests;
 import dev.cairn.files.DiskReserve;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreImage;
-import dev.cairn.server.digest.Digests;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.MemberIdentity;
 import java.io.IOException;

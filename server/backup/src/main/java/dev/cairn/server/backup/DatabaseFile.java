@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
-import dev.cairn.server.digest.Digests;
+import dev.cairn.crypto.Digests;
 import dev.cairn.server.version.ServerVersion;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 package dev.cairn.server.backup;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.cairn.crypto.Digests;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreImage;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
-import dev.cairn.server.digest.Digests;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.nio.ByteBuffer;

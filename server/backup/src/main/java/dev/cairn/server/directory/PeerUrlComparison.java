@@ -1,10 +1,10 @@
 package dev.cairn.server.directory;
 
+import dev.cairn.dns.Names;
+import dev.cairn.dns.UnknownNameException;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.UnknownNameException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package dev.cairn.server.directory;
 
+import dev.cairn.dns.Names;
 import dev.cairn.server.api.StartException;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.InitialCluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
-import dev.cairn.server.names.Names;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -3,12 +3,12 @@ package dev.cairn.server.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.dns.Names;
+import dev.cairn.dns.SystemNames;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.server.api.StartException;
 import dev.cairn.server.backup.TableSource;
 import dev.cairn.server.backup.WorkProgress;
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.SystemNames;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalReader;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.cairn.server.config;
 
-import dev.cairn.server.config.json.JsonTokens;
-import dev.cairn.server.config.json.JsonValues;
+import dev.cairn.json.JsonTokens;
+import dev.cairn.json.JsonValues;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package dev.cairn.server.console;
 
-import dev.cairn.server.certificate.PeerCertificate;
+import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.server.config.ConsoleMode;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.ServerConfig;

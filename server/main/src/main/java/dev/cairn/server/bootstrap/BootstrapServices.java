@@ -1,6 +1,6 @@
 package dev.cairn.server.bootstrap;
 
-import dev.cairn.server.names.Names;
+import dev.cairn.dns.Names;
 import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.peer.PeerQueries;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package dev.cairn.server.discovery;
 
+import dev.cairn.dns.Names;
+import dev.cairn.dns.UnknownNameException;
 import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.UnknownNameException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

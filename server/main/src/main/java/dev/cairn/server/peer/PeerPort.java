@@ -1,9 +1,9 @@
 package dev.cairn.server.peer;
 
+import dev.cairn.dns.SystemNames;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.http.HttpHandler;
-import dev.cairn.server.names.SystemNames;
 import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.net.HttpListeners;
 import dev.cairn.server.tls.CertificateAddress;

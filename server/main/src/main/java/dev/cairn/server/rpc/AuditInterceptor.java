@@ -1,13 +1,13 @@
 package dev.cairn.server.rpc;
 
 import com.google.protobuf.Message;
+import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.server.access.Access;
 import dev.cairn.server.access.Credentials;
 import dev.cairn.server.audit.AuditLog;
 import dev.cairn.server.audit.AuditRecord;
-import dev.cairn.server.certificate.PeerCertificate;
 import dev.cairn.server.gateway.HttpOrigin;
 import dev.cairn.server.net.ListenAddress;
 import io.grpc.ForwardingServerCall;

@@ -2,8 +2,8 @@ package dev.cairn.server.audit;
 
 import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
+import dev.cairn.crypto.Digests;
 import dev.cairn.mvcc.KeyText;
-import dev.cairn.server.digest.Digests;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package dev.cairn.server.membership;
 
-import dev.cairn.server.digest.Digests;
+import dev.cairn.crypto.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;

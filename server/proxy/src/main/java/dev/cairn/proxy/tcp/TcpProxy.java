@@ -1,9 +1,9 @@
 package dev.cairn.proxy.tcp;
 
+import dev.cairn.dns.Names;
+import dev.cairn.dns.UnknownNameException;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.UnknownNameException;
 import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.net.ListenAddress;
 import dev.cairn.server.net.TcpKeepAlive;

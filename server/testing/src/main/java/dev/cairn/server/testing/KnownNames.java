@@ -1,7 +1,7 @@
 package dev.cairn.server.testing;
 
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.UnknownNameException;
+import dev.cairn.dns.Names;
+import dev.cairn.dns.UnknownNameException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.cairn.server.gateway;
 
 import com.google.protobuf.Message;
-import dev.cairn.server.config.json.JsonValues;
+import dev.cairn.json.JsonValues;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpHandler;

@@ -1,7 +1,7 @@
 package dev.cairn.server.gateway;
 
 import com.google.protobuf.Message;
-import dev.cairn.server.config.json.JsonValues;
+import dev.cairn.json.JsonValues;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import org.jspecify.annotations.Nullable;

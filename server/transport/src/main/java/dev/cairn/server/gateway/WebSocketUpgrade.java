@@ -1,6 +1,6 @@
 package dev.cairn.server.gateway;
 
-import dev.cairn.server.digest.Digests;
+import dev.cairn.crypto.Digests;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
 import dev.cairn.server.http.HttpStream;

@@ -1,6 +1,6 @@
 package dev.cairn.server.net;
 
-import dev.cairn.server.certificate.PeerCertificate;
+import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.server.tls.CertificateAddress;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;

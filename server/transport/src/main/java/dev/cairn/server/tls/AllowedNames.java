@@ -1,6 +1,6 @@
 package dev.cairn.server.tls;
 
-import dev.cairn.server.certificate.SubjectName;
+import dev.cairn.crypto.SubjectName;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;

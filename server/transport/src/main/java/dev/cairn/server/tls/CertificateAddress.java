@@ -1,7 +1,7 @@
 package dev.cairn.server.tls;
 
-import dev.cairn.server.names.Names;
-import dev.cairn.server.names.UnknownNameException;
+import dev.cairn.dns.Names;
+import dev.cairn.dns.UnknownNameException;
 import java.net.InetAddress;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;

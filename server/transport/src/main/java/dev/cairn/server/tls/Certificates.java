@@ -1,6 +1,6 @@
 package dev.cairn.server.tls;
 
-import dev.cairn.files.PemBlock;
+import dev.cairn.crypto.PemBlock;
 import java.io.ByteArrayInputStream;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;

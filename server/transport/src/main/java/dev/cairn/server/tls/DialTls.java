@@ -1,6 +1,6 @@
 package dev.cairn.server.tls;
 
-import dev.cairn.server.certificate.SubjectName;
+import dev.cairn.crypto.SubjectName;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.DelegatingSslContext;

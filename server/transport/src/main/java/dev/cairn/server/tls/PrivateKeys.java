@@ -1,7 +1,7 @@
 package dev.cairn.server.tls;
 
-import dev.cairn.files.PemBlock;
-import dev.cairn.server.certificate.PemKeys;
+import dev.cairn.crypto.PemBlock;
+import dev.cairn.crypto.PemKeys;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;

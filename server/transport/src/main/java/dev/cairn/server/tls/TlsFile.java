@@ -1,7 +1,7 @@
 package dev.cairn.server.tls;
 
+import dev.cairn.crypto.PemBlock;
 import dev.cairn.files.FileFailures;
-import dev.cairn.files.PemBlock;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

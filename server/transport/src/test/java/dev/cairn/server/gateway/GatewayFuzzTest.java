@@ -3,12 +3,12 @@ package dev.cairn.server.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import dev.cairn.json.JsonValues;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
-import dev.cairn.server.config.json.JsonValues;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
 import dev.cairn.server.http.Router;

@@ -1,0 +1,101 @@
+package dev.cairn.crypto;
+
+import dev.cairn.files.ByteOrderMark;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * One block of a PEM file. Immutable, except for the content, which belongs to the caller.
+ *
+ * <p>Files are accepted in all forms that editors and scripts produce: with any line ends, also as literal {@code \n},
+ * with indented or very long lines, with a byte order mark, in UTF-16, and with several blocks on one line. Text around
+ * the blocks is ignored. A damaged block is reported as an error with its line, never skipped.
+ *
+ * @param type the label, such as {@code CERTIFICATE}
+ * @param headers the lines before the content; empty in most files
+ * @param line the line where the block begins, counted from 1
+ */
+public record PemBlock(String type, String headers, byte[] content, int line) {
+    private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([^\n-]*)-----");
+
+    /** An error in a file, with its line. */
+    public static final class MalformedPemException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        MalformedPemException(String message) {
+            super(message);
+        }
+    }
+
+    /** Returns all blocks of a file in order. */
+    public static List<PemBlock> in(byte[] file) throws MalformedPemException {
+        String text = text(file);
+        List<PemBlock> blocks = new ArrayList<>();
+        Matcher begin = BEGIN.matcher(text);
+        int line = 1;
+        int counted = 0;
+        while (begin.find()) {
+            line += lines(text, counted, begin.start());
+            counted = begin.start();
+            String type = begin.group(1);
+            int end = text.indexOf("-----", begin.end());
+            String last = "-----END " + type + "-----";
+            if (end < 0 || !text.startsWith(last, end)) {
+                throw new MalformedPemException(
+                        "line " + line + ": the " + type + " that begins here does not end with \"" + last + "\"");
+            }
+            blocks.add(block(type, text.substring(begin.end(), end), line));
+            begin.region(end + last.length(), text.length());
+        }
+        return blocks;
+    }
+
+    private static PemBlock block(String type, String body, int line) throws MalformedPemException {
+        // Headers end with the last line that has a colon, as base64 has none.
+        int colon = body.lastIndexOf(':');
+        int content = colon < 0 ? 0 : body.indexOf('\n', colon) + 1;
+        StringBuilder letters = new StringBuilder(body.length());
+        for (int i = content; i < body.length(); i++) {
+            char c = body.charAt(i);
+            if (!Character.isWhitespace(c)) {
+                if (!isBase64(c)) {
+                    throw new MalformedPemException("line " + (line + lines(body, 0, i)) + ": the " + type
+                            + " has a character that is not base64 (0x" + Integer.toHexString(c) + ")");
+                }
+                letters.append(c);
+            }
+        }
+        try {
+            return new PemBlock(
+                    type, body.substring(0, content), Base64.getDecoder().decode(letters.toString()), line);
+        } catch (IllegalArgumentException e) {
+            throw new MalformedPemException("line " + line + ": the " + type + " that begins here is incomplete");
+        }
+    }
+
+    /** Decodes the file and converts all line ends to line feeds. */
+    private static String text(byte[] file) {
+        return new String(file, ByteOrderMark.charset(file, StandardCharsets.ISO_8859_1))
+                .replace("\\r", "\r")
+                .replace("\\n", "\n")
+                .replace("\r\n", "\n")
+                .replace('\r', '\n');
+    }
+
+    private static int lines(String text, int from, int to) {
+        return (int) text.substring(from, to).chars().filter(c -> c == '\n').count();
+    }
+
+    private static boolean isBase64(char c) {
+        return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || "+/=".indexOf(c) >= 0;
+    }
+
+    /** Whether the content is encrypted with a password. */
+    public boolean isEncrypted() {
+        return type.startsWith("ENCRYPTED") || headers.contains("ENCRYPTED");
+    }
+}

@@ -1,0 +1,36 @@
+package dev.cairn.dns;
+
+import java.net.InetAddress;
+import java.util.List;
+
+/** Looks up names on every call; keeps no results. Thread-safe. Every method may block until the resolver gives up. */
+public interface Names {
+    /**
+     * The location of a service.
+     *
+     * @param target the host, possibly with the trailing dot of DNS names
+     */
+    record Service(int priority, int weight, int port, String target) {}
+
+    /** All addresses of a host, or the address that the text represents; never empty. */
+    List<InetAddress> addresses(String host) throws UnknownNameException;
+
+    /** The names of an address, without a trailing dot; never empty. */
+    List<String> hosts(InetAddress address) throws UnknownNameException;
+
+    /**
+     * The locations of a service in order of preference; never empty.
+     *
+     * @param name the full name, such as {@code _etcd-server._tcp.example.com}
+     */
+    List<Service> services(String name) throws UnknownNameException;
+
+    /** One address of a host, preferably IPv4. */
+    default InetAddress address(String host) throws UnknownNameException {
+        List<InetAddress> all = addresses(host);
+        return all.stream()
+                .filter(address -> address instanceof java.net.Inet4Address)
+                .findFirst()
+                .orElse(all.get(0));
+    }
+}

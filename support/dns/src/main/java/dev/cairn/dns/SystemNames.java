@@ -1,0 +1,106 @@
+package dev.cairn.dns;
+
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.security.Security;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Looks up hosts through the machine's resolver, and queries its name servers for records that the resolver API lacks:
+ * SRV records, and the names of an address as stored, without checking that they resolve back to the address. Immutable
+ * and thread-safe.
+ */
+public final class SystemNames implements Names {
+    private final String servers;
+
+    /** Uses the name servers that the machine is configured with. */
+    public SystemNames() {
+        this("dns:");
+    }
+
+    /**
+     * @param servers the name servers for records, as {@code dns://host:port}; hosts are still looked up through the
+     *     machine's resolver
+     */
+    SystemNames(String servers) {
+        this.servers = servers;
+    }
+
+    /**
+     * Disables the JDK's cache of failed look-ups, so that callers that wait for a name to appear see it at once.
+     * Applies to the whole process if called before the first look-up.
+     */
+    public static void forgetMisses() {
+        Security.setProperty("networkaddress.cache.negative.ttl", "0");
+    }
+
+    @Override
+    public List<InetAddress> addresses(String host) throws UnknownNameException {
+        try {
+            return List.of(InetAddress.getAllByName(host));
+        } catch (UnknownHostException e) {
+            throw new UnknownNameException(host, NameRecords.NO_SUCH_HOST);
+        }
+    }
+
+    @Override
+    public List<String> hosts(InetAddress address) throws UnknownNameException {
+        List<String> names = new ArrayList<>();
+        String bare = address.getHostAddress();
+        try {
+            // A new object, because an address remembers the name by which it was looked up.
+            String name = InetAddress.getByAddress(address.getAddress()).getHostName();
+            if (!name.equals(bare)) {
+                names.add(name);
+            }
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException("invalid address length", e);
+        }
+        try {
+            for (String name : new NameRecords(servers).find(reversed(address), "PTR")) {
+                names.add(name.endsWith(".") ? name.substring(0, name.length() - 1) : name);
+            }
+        } catch (UnknownNameException e) {
+            if (names.isEmpty()) {
+                throw new UnknownNameException(bare, NameRecords.NO_SUCH_HOST);
+            }
+        }
+        return names.stream().distinct().toList();
+    }
+
+    /** The DNS name of the PTR records of an address. */
+    static String reversed(InetAddress address) {
+        byte[] bytes = address.getAddress();
+        StringBuilder name = new StringBuilder();
+        for (int i = bytes.length - 1; i >= 0; i--) {
+            if (address instanceof Inet4Address) {
+                name.append(bytes[i] & 0xff).append('.');
+            } else {
+                name.append(Character.forDigit(bytes[i] & 0xf, 16)).append('.');
+                name.append(Character.forDigit(bytes[i] >> 4 & 0xf, 16)).append('.');
+            }
+        }
+        return name.append(address instanceof Inet4Address ? "in-addr.arpa" : "ip6.arpa")
+                .toString();
+    }
+
+    @Override
+    public List<Service> services(String name) throws UnknownNameException {
+        List<Service> services = new ArrayList<>();
+        for (String text : new NameRecords(servers).find(name, "SRV")) {
+            String[] parts = text.split(" ", -1);
+            try {
+                services.add(new Service(
+                        Integer.parseInt(parts[0]), Integer.parseInt(parts[1]), Integer.parseInt(parts[2]), parts[3]));
+            } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
+                throw new UnknownNameException(name, "cannot unmarshal DNS message");
+            }
+        }
+        services.sort(Comparator.comparingInt(Service::priority)
+                .thenComparing(Comparator.comparingInt(Service::weight).reversed()));
+        return services;
+    }
+}
