@@ -98,8 +98,12 @@
 
     <!-- What the JVM of a test needs; lmdbjava adds to it on newer JDKs (profile below). -->
     <test.jvm.memory>-Xmx1g</test.jvm.memory>
+    <!-- Most tests end before optimized code pays for its compilation. .ci/long sets this to the empty string. -->
+    <test.jvm.short>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC</test.jvm.short>
     <test.jvm.jdk>-Xshare:auto</test.jvm.jdk>
     <test.jvm.opens>--add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED</test.jvm.opens>
+    <!-- Random tests derive their seeds from this text, so that every run has the same cases. -->
+    <cairn.seeds>cairn</cairn.seeds>
   </properties>
 
   <dependencyManagement>
@@ -436,7 +440,10 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${test.jvm.memory} ${test.jvm.jdk} ${test.jvm.opens} -Dcairn.logging=true</argLine>
+            <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk} ${test.jvm.opens} -Dcairn.logging=true</argLine>
+            <systemPropertyVariables>
+              <cairn.seeds>${cairn.seeds}</cairn.seeds>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -518,6 +525,18 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Selects tests by their tags, unless -Dtest selects them by name. -Dgroups sets another expression. -->
+      <id>first-tier</id>
+      <activation>
+        <property>
+          <name>!test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups>!long</groups>
+      </properties>
+    </profile>
     <profile>
       <!-- The bug finder needs JDK 21 to run. Its exports stand in .mvn/jvm.config. -->
       <id>errorprone</id>

@@ -14,7 +14,8 @@
   <properties>
     <!-- One JVM goes through most of the classes, and ledgers and logs of servers are large. -->
     <test.jvm.memory>-Xmx2g</test.jvm.memory>
-    <cairn.suite.skip>false</cairn.suite.skip>
+    <!-- Two tests at a time, because they spend half of their time waiting for elections and leases. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>
@@ -86,37 +87,31 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- Each of the two runs leaves out what the other one has. -->
-          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-        </configuration>
-        <executions>
-          <!-- Two tests at a time, because they spend half of their time waiting for elections and leases. -->
-          <execution>
-            <id>default-test</id>
+  <profiles>
+    <profile>
+      <!-- The smoke tests, whose servers have the shipped settings. .ci/run and .ci/long run the other tests. -->
+      <id>first-tier</id>
+      <activation>
+        <property>
+          <name>!test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups>smoke &amp; !long</groups>
+        <cairn.profile>shipped</cairn.profile>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
-              <excludedGroups>suite</excludedGroups>
-              <forkCount>2</forkCount>
+              <systemPropertyVariables>
+                <cairn.profile>${cairn.profile}</cairn.profile>
+              </systemPropertyVariables>
             </configuration>
-          </execution>
-          <!-- Etcd's own suite gives members a few seconds on every machine: beside other tests it was not steady. -->
-          <execution>
-            <id>suite</id>
-            <phase>test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <groups>suite</groups>
-              <skip>${cairn.suite.skip}</skip>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

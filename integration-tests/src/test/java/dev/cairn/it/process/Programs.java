@@ -46,6 +46,16 @@ public final class Programs {
         return path;
     }
 
+    /**
+     * The value of {@code CAIRN_PROFILE} for the server under test. The default is {@code small}, because tests start
+     * hundreds of servers that run for seconds, where optimizing compilation takes most of the time.
+     * {@code -Dcairn.profile=shipped} selects the settings that users get.
+     */
+    public static String profile() {
+        String profile = System.getProperty("cairn.profile", "small");
+        return profile.equals("shipped") ? "" : profile;
+    }
+
     /** A program of the real etcd: {@code etcd}, {@code etcdctl}, {@code common.test} and so on. */
     public static Path real(String name) {
         Path path = oracleDirectory().resolve(name);

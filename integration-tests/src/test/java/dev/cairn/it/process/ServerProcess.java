@@ -179,9 +179,7 @@ public final class ServerProcess implements AutoCloseable {
         command.addAll(flags);
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(name -> name.startsWith("ETCD") || name.startsWith("GOFAIL"));
-        // Tests start hundreds of servers that run only for seconds, where optimizing compilation would take most of
-        // the time.
-        builder.environment().putIfAbsent("CAIRN_PROFILE", "small");
+        builder.environment().putIfAbsent("CAIRN_PROFILE", Programs.profile());
         builder.environment().putAll(variables);
         if (controlled) {
             controlPort = Ports.next();
