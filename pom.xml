@@ -47,6 +47,8 @@
     <module>server/console</module>
     <module>server/member</module>
     <module>server/backup</module>
+    <module>server/rpc</module>
+    <module>server/cluster</module>
     <module>server/v2</module>
     <module>server/main</module>
     <module>server/etcdutl</module>
@@ -274,6 +276,16 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-rpc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-cluster</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -14,13 +14,13 @@ import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.rpc.Caller;
 import dev.cairn.server.thread.FairReads;
 import dev.cairn.server.tracing.Tracing;
-import dev.cairn.server.v2.ExpiredDirectorySweeper;
-import dev.cairn.server.v2.KeyPages;
-import dev.cairn.server.v2.MemberV3Store;
-import dev.cairn.server.v2.admin.AdminPages;
 import dev.cairn.v2.Clocks;
 import dev.cairn.v2.Layout;
 import dev.cairn.v2.V3Store;
+import dev.cairn.v2.admin.AdminPages;
+import dev.cairn.v2.http.ExpiredDirectorySweeper;
+import dev.cairn.v2.http.KeyPages;
+import dev.cairn.v2.http.MemberV3Store;
 import java.util.List;
 import java.util.concurrent.Executor;
 

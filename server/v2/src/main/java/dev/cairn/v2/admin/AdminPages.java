@@ -1,0 +1,70 @@
+package dev.cairn.v2.admin;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.password.PasswordHasher;
+import dev.cairn.server.api.Proposer;
+import dev.cairn.server.api.ReadGate;
+import dev.cairn.server.http.Router;
+import dev.cairn.server.loop.StatusBoard;
+import dev.cairn.server.membership.Cluster;
+import dev.cairn.server.membership.Reconfiguration;
+import dev.cairn.server.peer.AppendTraffic;
+import dev.cairn.v2.Layout;
+import dev.cairn.v2.http.KeyOperations;
+import java.time.Clock;
+import java.util.concurrent.Executor;
+
+/** The v2 API except for keys. Created by the thread that starts the member, then thread-safe. */
+public final class AdminPages {
+    /** The prefix of the v3 keys that store v2 nodes. The paths of permissions follow it. */
+    static final ByteString KEY_PREFIX = Layout.file("");
+
+    /** The sources of the statistics. */
+    public record Statistics(String name, AppendTraffic traffic, StoreCounters store) {}
+
+    /**
+     * The parts that handle users.
+     *
+     * @param passwords runs the hashing of passwords; bounded, rejects tasks when it is full
+     */
+    public record Users(AuthStore store, Requesters requesters, PasswordHasher hasher, Executor passwords) {}
+
+    private final MemberPages members;
+    private final StatsPages stats;
+    private final AuthPages auth;
+    private final StoreCounters store;
+
+    /** @param proposer proposes without a user */
+    public AdminPages(
+            Cluster cluster,
+            StatusBoard status,
+            Reconfiguration reconfiguration,
+            Statistics statistics,
+            Users users,
+            ReadGate reads,
+            Proposer proposer,
+            Clock clock) {
+        PathPermissions permissions = new PathPermissions(KEY_PREFIX);
+        store = statistics.store();
+        members = new MemberPages(cluster, status::leader, reconfiguration, users.requesters());
+        stats = new StatsPages(statistics.name(), cluster, status, statistics.traffic(), statistics.store(), clock);
+        auth = new AuthPages(
+                cluster.identity().clusterId(),
+                users.requesters(),
+                new UserChanges(users.store(), permissions, reads, proposer, users.passwords()),
+                new UserPlans(users.hasher()),
+                new RolePlans(permissions));
+    }
+
+    public void addTo(Router router) {
+        members.addTo(router);
+        stats.addTo(router);
+        auth.addTo(router);
+    }
+
+    /** The receiver of operations on v2 keys. */
+    public KeyOperations operations() {
+        return store;
+    }
+}

@@ -1,0 +1,72 @@
+package dev.cairn.v2.admin;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.server.audit.AuditLog;
+import dev.cairn.server.audit.AuditRecord;
+import dev.cairn.server.config.AuditSettings;
+import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpConnection;
+import dev.cairn.server.http.HttpHandler;
+import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.rpc.AuditInterceptor;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Records the requests of the v2 API in the audit, each with its path as the key. Thread-safe. */
+public record AuditedPages(HttpHandler pages, Requesters requesters, AuditLog audit) implements HttpHandler {
+    @Override
+    public boolean answersEarly(HttpRequest head) {
+        return pages.answersEarly(head);
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> handle(HttpRequest request) {
+        HttpConnection connection = request.connection();
+        if (connection == null || !request.path().startsWith("/v2/")) {
+            return pages.handle(request);
+        }
+        return requesters
+                .identify(request)
+                .thenComposeAsync(
+                        who -> handle(
+                                request,
+                                connection,
+                                AuditInterceptor.client(
+                                        who.identity().username(),
+                                        connection.session(),
+                                        connection.remoteAddress(),
+                                        "v2")),
+                        connection.eventLoop());
+    }
+
+    private CompletionStage<HttpAnswer> handle(
+            HttpRequest request, HttpConnection connection, AuditRecord.Client client) {
+        AuditRecord.Action action = actionOf(request);
+        if (audit.isBlocked() && audit.records(client, action)) {
+            return CompletableFuture.completedFuture(Replies.refusal(503, AuditInterceptor.BLOCKED));
+        }
+        CompletionStage<HttpAnswer> answered = pages.handle(request);
+        CompletableFuture<Void> recorded = new CompletableFuture<>();
+        answered.whenComplete((answer, failure) -> {
+            String outcome = "HTTP " + (answer == null ? 500 : answer.status());
+            audit.add(
+                    new AuditRecord(System.currentTimeMillis(), client, action, outcome, 0, false),
+                    () -> recorded.complete(null));
+        });
+        return recorded.thenComposeAsync(done -> answered, connection.eventLoop());
+    }
+
+    private static AuditRecord.Action actionOf(HttpRequest request) {
+        boolean reads = List.of("GET", "HEAD", "OPTIONS").contains(request.method());
+        AuditSettings.Kind change =
+                request.path().startsWith("/v2/keys") ? AuditSettings.Kind.WRITE : AuditSettings.Kind.ADMIN;
+        // A request for a directory may concern all below it.
+        var keys = new AuditRecord.Keys(
+                reads ? "get" : request.method().toLowerCase(Locale.ROOT),
+                KeyRange.ofPrefix(ByteString.copyFromUtf8(request.path())));
+        return new AuditRecord.Action(reads ? AuditSettings.Kind.READ : change, request.method(), List.of(keys), "", 0);
+    }
+}

@@ -1,0 +1,22 @@
+package dev.cairn.v2.admin;
+
+import dev.cairn.auth.AuthInfo;
+
+/**
+ * Immutable. The sender of a request to the v2 API.
+ *
+ * @param identity the user, with the auth revision at which the password was verified; for other senders without a
+ *     name, with the revision at which they were identified
+ */
+public record Requester(Kind kind, AuthInfo identity) {
+    /** How the sender was identified. */
+    public enum Kind {
+        /** Authentication is off. */
+        AUTH_DISABLED,
+        /** Sent no credentials, and has the permissions of the role guest. */
+        GUEST,
+        USER,
+        /** Sent invalid credentials, and has no permissions. */
+        INVALID_CREDENTIALS
+    }
+}

@@ -1,0 +1,115 @@
+package dev.cairn.v2.admin;
+
+import dev.cairn.auth.AuthException;
+import dev.cairn.auth.AuthStore;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.server.api.Completion;
+import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.Proposer;
+import dev.cairn.server.api.ReadGate;
+import dev.cairn.server.http.HttpAnswer;
+import java.util.Iterator;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Applies changes of users and roles from the v2 API, as the user who requests them. After a linearizable read, a plan
+ * is made outside the event loops. Its entries are the same as those of the v3 service, and go through the log one
+ * after the other. If a change consists of several entries, a crash or a concurrent change may leave only the first
+ * ones applied.
+ *
+ * <p>Thread-safe; never blocks.
+ */
+final class UserChanges {
+    private final AuthStore store;
+    private final PathPermissions permissions;
+    private final ReadGate reads;
+    private final Proposer proposer;
+    private final Executor passwords;
+
+    /**
+     * @param proposer proposes without a user
+     * @param passwords runs the planning, which may hash passwords
+     */
+    UserChanges(AuthStore store, PathPermissions permissions, ReadGate reads, Proposer proposer, Executor passwords) {
+        this.store = store;
+        this.permissions = permissions;
+        this.reads = reads;
+        this.proposer = proposer;
+        this.passwords = passwords;
+    }
+
+    /** Makes a plan from the current users and roles. */
+    interface Planner {
+        Plan plan(AuthView now) throws AuthException;
+    }
+
+    /** The users and roles, as far as this member has applied the log. */
+    AuthView view() {
+        return new AuthView(store.snapshot(), permissions);
+    }
+
+    CompletionStage<HttpAnswer> carryOut(Requester who, Planner planner) {
+        CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+        reads.await(Completion.of(
+                index -> {
+                    try {
+                        passwords.execute(() -> plan(who, planner, answer));
+                    } catch (RejectedExecutionException e) {
+                        answer.complete(answerTo(EtcdError.TOO_MANY_REQUESTS));
+                    }
+                },
+                error -> answer.complete(answerTo(error))));
+        return answer;
+    }
+
+    private void plan(Requester who, Planner planner, CompletableFuture<HttpAnswer> answer) {
+        try {
+            Plan plan = planner.plan(view());
+            next(who, plan.changes().iterator(), plan.answer(), answer);
+        } catch (AuthException e) {
+            answer.complete(answerTo(EtcdError.of(e.error())));
+        } catch (RuntimeException e) {
+            answer.completeExceptionally(e);
+        }
+    }
+
+    private void next(
+            Requester who,
+            Iterator<InternalRaftRequest.Builder> changes,
+            HttpAnswer done,
+            CompletableFuture<HttpAnswer> answer) {
+        if (!changes.hasNext()) {
+            answer.complete(done);
+            return;
+        }
+        InternalRaftRequest.Builder change = changes.next();
+        if (!who.identity().username().isEmpty()) {
+            change.getHeaderBuilder()
+                    .setUsername(who.identity().username())
+                    .setAuthRevision(who.identity().revision());
+        }
+        proposer.propose(
+                change,
+                Completion.of(applied -> next(who, changes, done, answer), error -> answer.complete(answerTo(error))));
+    }
+
+    /**
+     * The response for an error that the plan could not foresee, because users or roles have changed in the meantime or
+     * v2 has no equivalent.
+     */
+    private static HttpAnswer answerTo(EtcdError error) {
+        return switch (error) {
+            case USER_EXISTS, ROLE_EXISTS, ROLE_NOT_GRANTED, PERMISSION_NOT_GRANTED ->
+                Replies.refusal(AuthRefusal.conflict(error.message()));
+            case USER_NOT_FOUND, ROLE_NOT_FOUND -> Replies.refusal(AuthRefusal.notFound(error.message()));
+            case PASSWORD_TOO_LONG, NO_PASSWORD_USER, INVALID_AUTH_MANAGEMENT, USER_EMPTY, ROLE_EMPTY ->
+                Replies.refusal(AuthRefusal.badRequest(error.message()));
+            case PERMISSION_DENIED -> Replies.noCredentials();
+            case TOO_MANY_REQUESTS -> Replies.refusal(503, error.message());
+            default -> Replies.internalError(error);
+        };
+    }
+}

@@ -1,0 +1,50 @@
+package dev.cairn.v2.admin;
+
+import dev.cairn.server.config.ConfigException;
+import dev.cairn.server.http.Json;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Immutable. A user in requests and responses of the v2 API.
+ *
+ * @param password empty if none is given
+ * @param roles null if none were ever given, which etcd shows differently from an empty list
+ * @param grant roles to add
+ * @param revoke roles to remove
+ */
+record UserRecord(String user, String password, @Nullable List<String> roles, List<String> grant, List<String> revoke) {
+    static UserRecord decode(JsonBody body) throws ConfigException {
+        return new UserRecord(
+                body.text("user"),
+                body.text("password"),
+                body.texts("roles"),
+                orNone(body.texts("grant")),
+                orNone(body.texts("revoke")));
+    }
+
+    private static List<String> orNone(@Nullable List<String> texts) {
+        return texts == null ? List.of() : texts;
+    }
+
+    List<String> roleList() {
+        return roles == null ? List.of() : roles;
+    }
+
+    UserRecord withRoles(List<String> newRoles) {
+        return new UserRecord(user, password, newRoles, grant, revoke);
+    }
+
+    /** Without the password. */
+    String json() {
+        return "{\"user\":" + Json.quote(user) + ",\"roles\":" + PathAccess.json(roles)
+                + (grant.isEmpty() ? "" : ",\"grant\":" + PathAccess.json(grant))
+                + (revoke.isEmpty() ? "" : ",\"revoke\":" + PathAccess.json(revoke)) + "}";
+    }
+
+    /** Without the password. */
+    @Override
+    public String toString() {
+        return json();
+    }
+}

@@ -1,0 +1,223 @@
+package dev.cairn.v2.http;
+
+import dev.cairn.mvcc.AnswerMemory;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RangeResponse;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
+import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.MemberStatus;
+import dev.cairn.server.concurrency.MemberCalls;
+import dev.cairn.server.concurrency.Reply;
+import dev.cairn.v2.V3Failure;
+import dev.cairn.v2.V3Store;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+
+/** Implements the v3 store of the v2 API by calls to this member. Confined like those calls. */
+public final class MemberV3Store implements V3Store {
+    /** The maximum length of a response with more than one key. */
+    private static final int PAGE_BYTES_MAX = 4 << 20;
+
+    private final AnswerMemory.Share held = AnswerMemory.ofProcess().share();
+    private final MemberCalls calls;
+    private final MemberStatus status;
+    private final Executor callbacks;
+    private final Executor slow;
+
+    /**
+     * @param callbacks runs the callbacks of the calls
+     * @param slow runs long tasks; bounded, rejects tasks when it is full
+     */
+    public MemberV3Store(MemberCalls calls, MemberStatus status, Executor callbacks, Executor slow) {
+        this.calls = calls;
+        this.status = status;
+        this.callbacks = callbacks;
+        this.slow = slow;
+    }
+
+    @Override
+    public CompletionStage<RangeResponse> range(RangeRequest request) {
+        AnswerMemory.Share memory = AnswerMemory.ofProcess().share();
+        int bytesMax = request.getLimit() == 1 ? Integer.MAX_VALUE : PAGE_BYTES_MAX;
+        MethodDescriptor<RangeRequest, Optional<RangeResponse>> method = KVGrpc.getRangeMethod().toBuilder(
+                        KVGrpc.getRangeMethod().getRequestMarshaller(), new BoundedMarshaller(bytesMax, memory))
+                .build();
+        // The caller processes the response synchronously and reserves memory for the parts that it keeps.
+        CompletableFuture<RangeResponse> answer = new CompletableFuture<>();
+        call(method, request).whenComplete((response, failure) -> {
+            if (failure != null) {
+                answer.completeExceptionally(failure);
+            } else if (response.isPresent()) {
+                answer.complete(response.get());
+            } else {
+                answer.completeExceptionally(tooLarge());
+            }
+            memory.close();
+        });
+        return answer;
+    }
+
+    private static V3Failure tooLarge() {
+        return new V3Failure(V3Failure.Kind.TOO_LARGE, EtcdError.ANSWER_TOO_LARGE.message());
+    }
+
+    /**
+     * Decodes a response only if it is short enough and there is memory for it; otherwise the result is empty.
+     *
+     * @param memory reserves the length of the response
+     */
+    private record BoundedMarshaller(int bytesMax, AnswerMemory.Share memory)
+            implements MethodDescriptor.Marshaller<Optional<RangeResponse>> {
+        @Override
+        public Optional<RangeResponse> parse(InputStream encoded) {
+            try {
+                int length = encoded.available();
+                if (length > bytesMax) {
+                    return Optional.empty();
+                }
+                memory.take(length);
+                return Optional.of(RangeResponse.parseFrom(encoded));
+            } catch (KvException e) {
+                return Optional.empty();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        @Override
+        public InputStream stream(Optional<RangeResponse> answer) {
+            throw new IllegalStateException("a client does not encode responses");
+        }
+    }
+
+    @Override
+    public CompletionStage<TxnResponse> txn(TxnRequest request) {
+        return call(KVGrpc.getTxnMethod(), request);
+    }
+
+    @Override
+    public CompletionStage<LeaseGrantResponse> grant(LeaseGrantRequest request) {
+        return call(LeaseGrpc.getLeaseGrantMethod(), request);
+    }
+
+    @Override
+    public void revoke(long lease) {
+        calls.call(
+                LeaseGrpc.getLeaseRevokeMethod(),
+                LeaseRevokeRequest.newBuilder().setID(lease).build(),
+                new Reply<LeaseRevokeResponse>() {
+                    @Override
+                    public void complete(LeaseRevokeResponse response) {
+                        // No caller waits for the result.
+                    }
+
+                    @Override
+                    public void fail(Status failure) {
+                        // The lease expires by itself.
+                    }
+                });
+    }
+
+    @Override
+    public Watch watch(WatchCreateRequest request, WatchListener listener) {
+        MemberCalls.Watch watch = calls.watch(request, new MemberCalls.WatchListener() {
+            @Override
+            public void onResponse(WatchResponse response) {
+                listener.onResponse(response);
+            }
+
+            @Override
+            public void onClosed(Status ended) {
+                listener.onClosed();
+            }
+        });
+        return new Watch() {
+            @Override
+            public void next() {
+                watch.next();
+            }
+
+            @Override
+            public void cancel() {
+                watch.cancel();
+            }
+        };
+    }
+
+    @Override
+    public RaftPosition position() {
+        return new RaftPosition(status.committedIndex(), status.term());
+    }
+
+    @Override
+    public void hold(long bytes) {
+        try {
+            held.take(bytes);
+        } catch (KvException e) {
+            throw tooLarge();
+        }
+    }
+
+    @Override
+    public void release() {
+        held.close();
+    }
+
+    @Override
+    public <T> CompletionStage<T> runInBackground(Supplier<T> work) {
+        try {
+            return CompletableFuture.supplyAsync(work, slow).thenApplyAsync(done -> done, callbacks);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(
+                    new V3Failure(V3Failure.Kind.OTHER, EtcdError.TOO_MANY_REQUESTS.message()));
+        }
+    }
+
+    private <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
+        CompletableFuture<R> answer = new CompletableFuture<>();
+        calls.call(method, request, new Reply<R>() {
+            @Override
+            public void complete(R response) {
+                answer.complete(response);
+            }
+
+            @Override
+            public void fail(Status failure) {
+                answer.completeExceptionally(failure(failure));
+            }
+        });
+        return answer;
+    }
+
+    private static V3Failure failure(Status status) {
+        String text = status.getDescription();
+        if (text == null) {
+            return new V3Failure(V3Failure.Kind.OTHER, status.getCode().name());
+        }
+        V3Failure.Kind kind = text.equals(EtcdError.COMPACTED.message())
+                ? V3Failure.Kind.COMPACTED
+                : text.equals(EtcdError.LEASE_NOT_FOUND.message())
+                        ? V3Failure.Kind.LEASE_NOT_FOUND
+                        : V3Failure.Kind.OTHER;
+        return new V3Failure(kind, text);
+    }
+}
