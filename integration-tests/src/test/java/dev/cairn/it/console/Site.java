@@ -14,7 +14,7 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.testing.Ports;
-import dev.cairn.testing.tls.TestAuthority;
+import dev.cairn.testing.tls.Authority;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -45,9 +45,10 @@ final class Site implements AutoCloseable {
         List<String> flags = new ArrayList<>(List.of("--console=write", "--max-txn-ops=" + BATCH, "--bcrypt-cost=4"));
         String origin = secured ? "https://127.0.0.1:" + Ports.next() : server.clientUrl();
         if (secured) {
-            new TestAuthority("authority")
-                    .server("EC", "127.0.0.1")
-                    .write(directory.resolve("cert.pem"), directory.resolve("key.pem"));
+            Authority.write(
+                    new Authority().server("EC", "127.0.0.1"),
+                    directory.resolve("cert.pem"),
+                    directory.resolve("key.pem"));
             Collections.addAll(
                     flags,
                     "--listen-client-urls=" + origin + "," + server.clientUrl(),

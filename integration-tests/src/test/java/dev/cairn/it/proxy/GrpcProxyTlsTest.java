@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.it.tls.Authority;
+import dev.cairn.testing.tls.Authority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

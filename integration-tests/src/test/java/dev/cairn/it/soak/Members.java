@@ -6,7 +6,7 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Network;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.testing.tls.TestAuthority;
+import dev.cairn.testing.tls.Authority;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
@@ -40,7 +40,7 @@ final class Members implements AutoCloseable {
     Members(Network network, Path directory) throws IOException {
         this.network = network;
         backups = Files.createDirectory(directory.resolve("backups"));
-        TestAuthority authority = new TestAuthority("soak");
+        Authority authority = new Authority("soak");
         Path ca = directory.resolve("ca.crt");
         Path certificate = directory.resolve("member.crt");
         Path key = directory.resolve("member.key");
@@ -48,8 +48,8 @@ final class Members implements AutoCloseable {
         Path clientCertificate = directory.resolve("client.crt");
         Path clientKey = directory.resolve("client.key");
         String[] hosts = IntStream.range(0, COUNT).mapToObj(network::host).toArray(String[]::new);
-        authority.server("EC", hosts).write(certificate, key);
-        authority.client("soak", hosts).write(clientCertificate, clientKey);
+        Authority.write(authority.server("EC", hosts), certificate, key);
+        Authority.write(authority.client("soak", hosts), clientCertificate, clientKey);
         credentials = TlsChannelCredentials.newBuilder()
                 .trustManager(ca.toFile())
                 .keyManager(clientCertificate.toFile(), clientKey.toFile())

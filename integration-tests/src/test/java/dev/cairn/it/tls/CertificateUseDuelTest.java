@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
+import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -53,7 +54,7 @@ class CertificateUseDuelTest {
 
     private final Authority authority;
     private final Authority.Issued client;
-    private final Map<String, Issuer> issuers = new LinkedHashMap<>();
+    private final Map<String, Authority> issuers = new LinkedHashMap<>();
 
     CertificateUseDuelTest() throws GeneralSecurityException, IOException {
         authority = new Authority();
@@ -61,19 +62,19 @@ class CertificateUseDuelTest {
         Instant end = Instant.now().plus(Duration.ofDays(1));
         Extension signs = extension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign));
         Extension isAuthority = extension(Extension.basicConstraints, true, new BasicConstraints(true));
-        issuers.put("plain", Issuer.of("plain", end, List.of(isAuthority)));
-        issuers.put("signing", Issuer.of("signing", end, List.of(isAuthority, signs)));
-        issuers.put("expired", Issuer.of("expired", Instant.now().minusSeconds(60), List.of(isAuthority)));
-        issuers.put("bare", Issuer.of("bare", end, List.of()));
+        issuers.put("plain", new Authority("plain", end, List.of(isAuthority)));
+        issuers.put("signing", new Authority("signing", end, List.of(isAuthority, signs)));
+        issuers.put("expired", new Authority("expired", Instant.now().minusSeconds(60), List.of(isAuthority)));
+        issuers.put("bare", new Authority("bare", end, List.of()));
         issuers.put(
                 "no authority",
-                Issuer.of(
+                new Authority(
                         "no authority",
                         end,
                         List.of(extension(Extension.basicConstraints, true, new BasicConstraints(false)))));
         issuers.put(
                 "not signing",
-                Issuer.of(
+                new Authority(
                         "not signing",
                         end,
                         List.of(
@@ -81,7 +82,7 @@ class CertificateUseDuelTest {
                                 extension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature)))));
         issuers.put(
                 "for servers",
-                Issuer.of("for servers", end, List.of(isAuthority, uses(false, KeyPurposeId.id_kp_serverAuth))));
+                new Authority("for servers", end, List.of(isAuthority, uses(false, KeyPurposeId.id_kp_serverAuth))));
     }
 
     private static Extension extension(ASN1ObjectIdentifier id, boolean critical, ASN1Encodable value)
@@ -96,11 +97,8 @@ class CertificateUseDuelTest {
     @Test
     void shouldTakeTheCertificatesThatEtcdTakes() throws Exception {
         Files.writeString(directory.resolve("ca"), authority.pem());
-        for (Issuer issuer : issuers.values()) {
-            Files.writeString(
-                    directory.resolve("ca"),
-                    new Authority.Issued(issuer.certificate(), issuer.keys()).certificatePem(),
-                    java.nio.file.StandardOpenOption.APPEND);
+        for (Authority issuer : issuers.values()) {
+            Files.writeString(directory.resolve("ca"), issuer.pem(), java.nio.file.StandardOpenOption.APPEND);
         }
         Authority.write(authority.issue("server", "127.0.0.1"), directory.resolve("cert"), directory.resolve("key"));
         long seed = Seed.choose();
@@ -110,7 +108,7 @@ class CertificateUseDuelTest {
                 "--key-file=" + directory.resolve("key"),
                 "--trusted-ca-file=" + directory.resolve("ca"),
                 "--client-cert-auth")) {
-            Issuer signing = issuer("signing");
+            Authority signing = issuer("signing");
             for (int usage : new int[] {
                 KeyUsage.keyEncipherment | KeyUsage.dataEncipherment,
                 KeyUsage.keyAgreement,
@@ -138,13 +136,12 @@ class CertificateUseDuelTest {
         }
     }
 
-    private Issuer issuer(String name) {
+    private Authority issuer(String name) {
         return java.util.Objects.requireNonNull(issuers.get(name));
     }
 
     private SSLContext itself(String name) {
-        return context(
-                new Authority.Issued(issuer(name).certificate(), issuer(name).keys()));
+        return context(issuer(name).root());
     }
 
     private SSLContext context(Authority.Issued shown) {
@@ -194,7 +191,7 @@ class CertificateUseDuelTest {
         return extensions.toArray(Extension[]::new);
     }
 
-    private String outcome(TlsDuel duel, String what, Issuer issuer, Extension... extensions)
+    private String outcome(TlsDuel duel, String what, Authority issuer, Extension... extensions)
             throws GeneralSecurityException {
         Authority.Issued shown = issuer.issue(client.keys(), "SHA256withECDSA", List.of(extensions));
         SSLContext context = context(shown);

@@ -6,6 +6,7 @@ import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthUserGetRequest;
 import dev.cairn.testing.Seed;
+import dev.cairn.testing.tls.Authority;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;

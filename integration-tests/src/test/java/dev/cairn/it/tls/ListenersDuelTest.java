@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
+import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -2,17 +2,13 @@ package dev.cairn.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.testing.tls.TestAuthority;
+import dev.cairn.testing.tls.Authority;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,25 +22,13 @@ class GatewayCertificatesTest {
     private static final String REFUSED =
             "CommonName of client sending a request against gateway will be ignored and not used as expected\n";
 
-    private final TestAuthority authority = new TestAuthority("ca");
+    private final Authority authority = new Authority("ca");
 
     @TempDir
     Path directory;
 
     private HttpClient client(String commonName) throws Exception {
-        TestAuthority.Issued own = authority.client(commonName, "127.0.0.1");
-        KeyStore anchors = KeyStore.getInstance("PKCS12");
-        anchors.load(null, null);
-        anchors.setCertificateEntry("ca", authority.certificate());
-        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-        trust.init(anchors);
-        KeyStore identity = KeyStore.getInstance("PKCS12");
-        identity.load(null, null);
-        identity.setKeyEntry("own", own.keys().getPrivate(), new char[0], new Certificate[] {own.certificate()});
-        KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
-        keys.init(identity, new char[0]);
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+        SSLContext context = authority.context(authority.client(commonName, "127.0.0.1"));
         return HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .sslContext(context)
@@ -53,7 +37,7 @@ class GatewayCertificatesTest {
 
     @Test
     void shouldRefuseCertificatesWithNamesWhenAuthIsOn() throws Exception {
-        authority.server("EC", "127.0.0.1").write(directory.resolve("cert"), directory.resolve("key"));
+        Authority.write(authority.server("EC", "127.0.0.1"), directory.resolve("cert"), directory.resolve("key"));
         authority.write(directory.resolve("ca"));
         try (RunningMember member = new RunningMember(
                 directory.resolve("data"),

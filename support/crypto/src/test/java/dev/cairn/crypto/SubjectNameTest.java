@@ -3,7 +3,7 @@ package dev.cairn.crypto;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.testing.tls.TestAuthority;
+import dev.cairn.testing.tls.Authority;
 import java.security.cert.CertificateException;
 import java.util.List;
 import org.bouncycastle.asn1.ASN1Encodable;
@@ -21,7 +21,7 @@ import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.junit.jupiter.api.Test;
 
 class SubjectNameTest {
-    private final TestAuthority authority = new TestAuthority("authority");
+    private final Authority authority = new Authority("authority");
 
     @Test
     void shouldReadOnlyCommonNames() throws Exception {

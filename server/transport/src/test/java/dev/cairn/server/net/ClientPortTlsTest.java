@@ -9,7 +9,7 @@ import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.Router;
-import dev.cairn.testing.tls.TestAuthority;
+import dev.cairn.testing.tls.Authority;
 import io.grpc.CallOptions;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -31,7 +31,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,12 +44,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -62,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClientPortTlsTest {
     private static final String REQUEST = "GET /hello HTTP/1.1\r\nHost: other\r\nConnection: close\r\n\r\n";
 
-    private final TestAuthority authority = new TestAuthority("ca");
+    private final Authority authority = new Authority("ca");
     private final List<ClientPort> ports = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final EventLoops loops = EventLoops.open();
@@ -86,7 +83,7 @@ class ClientPortTlsTest {
 
     private ClientPort serve(String... more) throws IOException {
         if (!Files.exists(file("cert"))) {
-            authority.server("EC", "localhost", "127.0.0.1").write(file("cert"), file("key"));
+            Authority.write(authority.server("EC", "localhost", "127.0.0.1"), file("cert"), file("key"));
         }
         authority.write(file("ca"));
         List<String> arguments = new ArrayList<>(List.of(
@@ -166,13 +163,12 @@ class ClientPortTlsTest {
             .setResponseMarshaller(TEXT)
             .build();
 
-    private ManagedChannel channel(int port, TestAuthority trusted, TestAuthority.@Nullable Issued own)
-            throws IOException {
+    private ManagedChannel channel(int port, Authority trusted, Authority.@Nullable Issued own) throws IOException {
         trusted.write(file("trusted"));
         TlsChannelCredentials.Builder credentials =
                 TlsChannelCredentials.newBuilder().trustManager(file("trusted").toFile());
         if (own != null) {
-            own.write(file("own-cert"), file("own-key"));
+            Authority.write(own, file("own-cert"), file("own-key"));
             credentials.keyManager(file("own-cert").toFile(), file("own-key").toFile());
         }
         ManagedChannel channel =
@@ -186,24 +182,9 @@ class ClientPortTlsTest {
                 channel, WHO, CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS), "?");
     }
 
-    private SSLContext context(TestAuthority trusted, TestAuthority.@Nullable Issued own) {
+    private SSLContext context(Authority trusted, Authority.@Nullable Issued own) {
         try {
-            KeyStore anchors = KeyStore.getInstance("PKCS12");
-            anchors.load(null, null);
-            anchors.setCertificateEntry("ca", trusted.certificate());
-            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-            trust.init(anchors);
-            KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
-            KeyStore identity = KeyStore.getInstance("PKCS12");
-            identity.load(null, null);
-            if (own != null) {
-                identity.setKeyEntry(
-                        "own", own.keys().getPrivate(), new char[0], new Certificate[] {own.certificate()});
-            }
-            keys.init(identity, new char[0]);
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
-            return context;
+            return trusted.context(own);
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException(e);
         }
@@ -247,7 +228,7 @@ class ClientPortTlsTest {
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1))
                     .doesNotContain("hello");
         }
-        assertThatThrownBy(() -> exchange(context(new TestAuthority("ca"), null), port))
+        assertThatThrownBy(() -> exchange(context(new Authority("ca"), null), port))
                 .isInstanceOf(IOException.class);
     }
 
@@ -341,13 +322,13 @@ class ClientPortTlsTest {
     @Test
     void shouldAcceptOnlyClientsWithCertificatesOfTheAuthority() throws IOException {
         int port = number(serve("--client-cert-auth", "--trusted-ca-file=" + file("ca")), 0);
-        TestAuthority.Issued alice = authority.client("alice");
+        Authority.Issued alice = authority.client("alice");
         assertThat(who(channel(port, authority, alice))).isEqualTo("alice");
         assertThat(exchange(context(authority, alice), port)).endsWith("hello");
-        for (TestAuthority.@Nullable Issued wrong : java.util.Arrays.asList(
+        for (Authority.@Nullable Issued wrong : java.util.Arrays.asList(
                 null,
-                new TestAuthority("ca").client("alice"),
-                authority.expiredClient("alice"),
+                new Authority("ca").client("alice"),
+                authority.expired(Authority.Use.CLIENT, "alice"),
                 authority.server("EC", "localhost"))) {
             assertThatThrownBy(() -> exchange(context(authority, wrong), port))
                     .as("%s", wrong)
@@ -368,20 +349,20 @@ class ClientPortTlsTest {
 
     @Test
     void shouldReloadRevocationsAndAuthorities() throws IOException {
-        TestAuthority.Issued alice = authority.client("alice");
-        TestAuthority.Issued bob = authority.client("bob");
-        authority.writeRevocations(file("crl"), bob.certificate());
+        Authority.Issued alice = authority.client("alice");
+        Authority.Issued bob = authority.client("bob");
+        authority.writeRevocations(file("crl"), bob);
         int port = number(
                 serve("--client-cert-auth", "--trusted-ca-file=" + file("ca"), "--client-crl-file=" + file("crl")), 0);
         SSLContext asAlice = context(authority, alice);
         assertThat(exchange(asAlice, port)).endsWith("hello");
         assertThatThrownBy(() -> exchange(context(authority, bob), port)).isInstanceOf(IOException.class);
-        authority.writeRevocations(file("crl"), alice.certificate());
+        authority.writeRevocations(file("crl"), alice);
         assertThat(exchange(context(authority, bob), port)).endsWith("hello");
         // The same context would resume its session if that were possible.
         assertThatThrownBy(() -> exchange(asAlice, port)).isInstanceOf(IOException.class);
 
-        TestAuthority other = new TestAuthority("other");
+        Authority other = new Authority("other");
         other.write(file("ca"));
         assertThat(exchange(context(authority, other.client("carol")), port)).endsWith("hello");
         assertThatThrownBy(() -> exchange(context(authority, bob), port)).isInstanceOf(IOException.class);
@@ -416,10 +397,10 @@ class ClientPortTlsTest {
                     }
                 },
                 loads);
-        TestAuthority.Issued elliptic = authority.server("EC", "localhost", "127.0.0.1");
-        TestAuthority.Issued rsa = authority.server("RSA", "localhost", "127.0.0.1");
+        Authority.Issued elliptic = authority.server("EC", "localhost", "127.0.0.1");
+        Authority.Issued rsa = authority.server("RSA", "localhost", "127.0.0.1");
         for (int round = 0; round < ROUNDS; round++) {
-            TestAuthority.Issued next = round % 2 == 0 ? rsa : elliptic;
+            Authority.Issued next = round % 2 == 0 ? rsa : elliptic;
             // After only the certificate was replaced, the pair does not match. New connections must still work.
             next.writeCertificate(file("cert"));
             int torn = connections.get();

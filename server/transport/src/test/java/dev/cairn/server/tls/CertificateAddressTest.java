@@ -3,7 +3,7 @@ package dev.cairn.server.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.server.testing.KnownNames;
-import dev.cairn.testing.tls.TestAuthority;
+import dev.cairn.testing.tls.Authority;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.X509Certificate;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** The rule and the texts are those of etcd 3.7.1. */
 class CertificateAddressTest {
     private static final String HOME = "10.0.0.1";
-    private final TestAuthority authority = new TestAuthority("authority");
+    private final Authority authority = new Authority("authority");
     private final KnownNames names = new KnownNames();
 
     private @Nullable String refusal(String... alternatives) throws UnknownHostException {

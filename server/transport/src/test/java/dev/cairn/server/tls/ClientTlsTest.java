@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.testing.tls.TestAuthority;
+import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ class ClientTlsTest {
     @TempDir
     Path directory;
 
-    private final TestAuthority authority = new TestAuthority("ca");
+    private final Authority authority = new Authority("ca");
     private Path certificate = Path.of("");
     private Path key = Path.of("");
 
@@ -39,7 +39,7 @@ class ClientTlsTest {
     void files() throws IOException {
         certificate = directory.resolve("cert.pem");
         key = directory.resolve("key.pem");
-        authority.server("EC", "localhost").write(certificate, key);
+        Authority.write(authority.server("EC", "localhost"), certificate, key);
     }
 
     private ServerConfig config(String... more) {
@@ -62,11 +62,11 @@ class ClientTlsTest {
     @ParameterizedTest
     @ValueSource(strings = {"EC", "RSA", "Ed25519"})
     void shouldReadKeysInEveryForm(String algorithm) throws IOException {
-        TestAuthority.Issued issued = authority.server(algorithm, "localhost");
-        issued.write(certificate, key);
+        Authority.Issued issued = authority.server(algorithm, "localhost");
+        Authority.write(issued, certificate, key);
         assertThat(ClientTls.of(withFiles())).isNotNull();
         if (!algorithm.equals("Ed25519")) {
-            issued.writeOldKey(key);
+            Files.writeString(key, issued.traditionalKeyPem());
             assertThat(Files.readString(key)).contains(algorithm + " PRIVATE KEY");
             assertThat(ClientTls.of(withFiles())).isNotNull();
         }
@@ -83,7 +83,7 @@ class ClientTlsTest {
                 .hasMessage("--key-file " + certificate
                         + " cannot be used: no PEM-encoded private key found, only CERTIFICATE");
         Path other = directory.resolve("other.pem");
-        authority.server("RSA").write(directory.resolve("unused.pem"), other);
+        Authority.write(authority.server("RSA"), directory.resolve("unused.pem"), other);
         assertThatThrownBy(() -> ClientTls.of(config("--cert-file=" + certificate, "--key-file=" + other)))
                 .hasMessage("--key-file " + other + " cannot be used: the key does not match the first certificate in "
                         + certificate);
@@ -96,14 +96,15 @@ class ClientTlsTest {
                         + "-----END RSA PRIVATE KEY-----\n");
         assertThatThrownBy(() -> ClientTls.of(config("--cert-file=" + certificate, "--key-file=" + other)))
                 .hasMessageContaining("encrypted with a password");
-        TestAuthority.write(
+        Files.writeString(
                 other,
-                "PRIVATE KEY",
-                new PrivateKeyInfo(
-                                new AlgorithmIdentifier(
-                                        X9ObjectIdentifiers.id_ecPublicKey, SECObjectIdentifiers.secp256k1),
-                                new ECPrivateKey(256, BigInteger.TWO))
-                        .getEncoded());
+                Authority.pem(
+                        "PRIVATE KEY",
+                        new PrivateKeyInfo(
+                                        new AlgorithmIdentifier(
+                                                X9ObjectIdentifiers.id_ecPublicKey, SECObjectIdentifiers.secp256k1),
+                                        new ECPrivateKey(256, BigInteger.TWO))
+                                .getEncoded()));
         assertThatThrownBy(() -> ClientTls.of(config("--cert-file=" + certificate, "--key-file=" + other)))
                 .hasMessageContaining("unsupported curve secp256k1");
         Files.writeString(other, "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n");

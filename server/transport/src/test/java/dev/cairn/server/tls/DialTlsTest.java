@@ -3,7 +3,7 @@ package dev.cairn.server.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.testing.tls.TestAuthority;
+import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class DialTlsTest {
     @TempDir
     Path directory;
 
-    private final TestAuthority authority = new TestAuthority("authority");
+    private final Authority authority = new Authority("authority");
 
     @BeforeEach
     void writeAuthority() throws IOException {
@@ -100,7 +100,7 @@ class DialTlsTest {
         assertThat(tls.context()).isSameAs(first);
         java.nio.file.Files.writeString(directory.resolve("ca.pem"), "torn");
         assertThat(tls.context()).isSameAs(first);
-        new TestAuthority("other").write(directory.resolve("ca.pem"));
+        new Authority("other").write(directory.resolve("ca.pem"));
         SSLContext second = tls.context();
         assertThat(second).isNotSameAs(first);
         assertThat(tls.context()).isSameAs(second);
@@ -108,7 +108,7 @@ class DialTlsTest {
 
     @Test
     void shouldDialByTheVersionsAndSuitesOfTheOptions() throws Exception {
-        authority.server("EC", "127.0.0.1").write(directory.resolve("c"), directory.resolve("k"));
+        Authority.write(authority.server("EC", "127.0.0.1"), directory.resolve("c"), directory.resolve("k"));
         var outcome = dev.cairn.server.config.CommandLine.read(
                 List.of(
                         "--peer-cert-file=" + directory.resolve("c"),
@@ -133,7 +133,7 @@ class DialTlsTest {
     private @Nullable String failure(DialTls tls, String... hosts) throws Exception {
         Path certificate = directory.resolve("server.pem");
         Path key = directory.resolve("server.key");
-        authority.server("EC", hosts).write(certificate, key);
+        Authority.write(authority.server("EC", hosts), certificate, key);
         SSLContext server = SSLContext.getInstance("TLS");
         server.init(
                 new javax.net.ssl.KeyManager[] {
