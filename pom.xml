@@ -25,11 +25,12 @@
     <module>proto</module>
     <module>support/testing</module>
     <module>support/threads</module>
+    <module>support/gotext</module>
     <module>support/json</module>
-    <module>support/crypto</module>
-    <module>support/dns</module>
     <module>support/failpoint</module>
     <module>support/files</module>
+    <module>support/crypto</module>
+    <module>support/dns</module>
     <module>support/virtual</module>
     <module>raft</module>
     <module>wal</module>
@@ -186,6 +187,11 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-dns</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-gotext</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

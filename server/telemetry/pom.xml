@@ -14,6 +14,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-gotext</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
     </dependency>

@@ -11,4 +11,11 @@
   </parent>
 
   <artifactId>cairn-json</artifactId>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-gotext</artifactId>
+    </dependency>
+  </dependencies>
 </project>

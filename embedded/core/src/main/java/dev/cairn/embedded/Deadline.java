@@ -1,8 +1,8 @@
 package dev.cairn.embedded;
 
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.config.ServerConfig;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -65,9 +65,8 @@ final class Deadline {
     }
 
     private EmbeddedEtcdException gaveUp(String what) {
-        String reason = Thread.currentThread().isInterrupted()
-                ? "interrupted"
-                : "timed out after " + ServerConfig.format(limit);
+        String reason =
+                Thread.currentThread().isInterrupted() ? "interrupted" : "timed out after " + GoDuration.format(limit);
         return new EmbeddedEtcdException(reason + " while waiting for " + what);
     }
 }

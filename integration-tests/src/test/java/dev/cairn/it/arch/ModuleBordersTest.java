@@ -31,6 +31,7 @@ class ModuleBordersTest {
                     "dev.cairn.threads",
                     "dev.cairn.failpoint",
                     "dev.cairn.files",
+                    "dev.cairn.gotext",
                     "dev.cairn.json",
                     "dev.cairn.crypto",
                     "dev.cairn.dns",
@@ -55,6 +56,7 @@ class ModuleBordersTest {
             "threads",
             "failpoint",
             "files",
+            "gotext",
             "json",
             "crypto",
             "dns",
@@ -211,7 +213,7 @@ class ModuleBordersTest {
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("dev.cairn..")
                         .and(not(resideInAnyPackage(config)
-                                .or(resideInAnyPackage("dev.cairn.files", "dev.cairn.json")))))
+                                .or(resideInAnyPackage("dev.cairn.files", "dev.cairn.gotext", "dev.cairn.json")))))
                 .because("tools read options without the rest of the server")
                 .check(CLASSES);
         noClasses()
@@ -362,14 +364,18 @@ class ModuleBordersTest {
                 .resideInAPackage("dev.cairn.failpoint..")
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(
-                                "dev.cairn.failpoint..", "dev.cairn.threads", "java..", "com.sun.net.httpserver")
+                                "dev.cairn.failpoint..",
+                                "dev.cairn.threads",
+                                "dev.cairn.gotext",
+                                "java..",
+                                "com.sun.net.httpserver")
                         .or(JSPECIFY)
                         .or(DescribedPredicate.describe(
                                 "primitive arrays",
                                 type -> type.isArray()
                                         && type.getBaseComponentType().isPrimitive()))
                         .or(DescribedPredicate.describe("primitives", JavaClass::isPrimitive)))
-                .because("they stand in every module and must know none but the thread pools")
+                .because("they stand in every module and must know none but the thread pools and Go's notations")
                 .check(CLASSES);
     }
 

@@ -3,13 +3,13 @@ package dev.cairn.proxy;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.GoText;
 import dev.cairn.proxy.flags.Flag;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.proxy.flags.StartCommand;
 import dev.cairn.proxy.rpc.GrpcProxy;
 import dev.cairn.proxy.rpc.Upstream;
 import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.GoSyntax;
 import dev.cairn.server.config.LogSettings;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.config.Subcommand;
@@ -208,7 +208,7 @@ public final class GrpcProxyCommand implements Subcommand {
         for (String option : List.of("tls-min-version", "tls-max-version")) {
             String version = values.text(option);
             if (!List.of("", "TLS1.2", "TLS1.3").contains(version)) {
-                return option + " is invalid: unexpected TLS version " + GoSyntax.quote(version)
+                return option + " is invalid: unexpected TLS version " + GoText.quote(version)
                         + " (must be one of: TLS1.2, TLS1.3)";
             }
         }

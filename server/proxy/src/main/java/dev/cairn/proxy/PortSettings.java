@@ -2,6 +2,7 @@ package dev.cairn.proxy;
 
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.ConfigException;
@@ -50,9 +51,9 @@ record PortSettings(FlagValues values, Names names) {
                 "--initial-cluster=default=http://127.0.0.1:0",
                 "--max-request-bytes=" + REQUEST_BYTES_MAX,
                 "--max-concurrent-streams=" + values.number("max-concurrent-streams"),
-                "--grpc-keepalive-min-time=" + ServerConfig.format(values.duration("grpc-keepalive-min-time")),
-                "--grpc-keepalive-interval=" + ServerConfig.format(values.duration("grpc-keepalive-interval")),
-                "--grpc-keepalive-timeout=" + ServerConfig.format(values.duration("grpc-keepalive-timeout"))));
+                "--grpc-keepalive-min-time=" + GoDuration.format(values.duration("grpc-keepalive-min-time")),
+                "--grpc-keepalive-interval=" + GoDuration.format(values.duration("grpc-keepalive-interval")),
+                "--grpc-keepalive-timeout=" + GoDuration.format(values.duration("grpc-keepalive-timeout"))));
         if (!values.text("metrics-addr").isEmpty()) {
             flags.add("--listen-metrics-urls=" + values.text("metrics-addr"));
         }

@@ -1,5 +1,6 @@
 package dev.cairn.json;
 
+import dev.cairn.gotext.GoText;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Function;
@@ -211,7 +212,7 @@ public final class JsonTokens<E extends Exception> {
         int second = in[behind] == '\\' && in[behind + 1] == 'u' ? hex(behind) : 0;
         if (!Character.isSurrogatePair((char) first, (char) second)) {
             byte[] shown = Arrays.copyOfRange(in, behind, behind + ESCAPE_BYTES);
-            throw syntaxError("invalid escape code " + GoText.quoted(shown) + " in string");
+            throw syntaxError("invalid escape code " + GoText.quote(shown) + " in string");
         }
         out.append((char) first).append((char) second);
         return behind + ESCAPE_BYTES;

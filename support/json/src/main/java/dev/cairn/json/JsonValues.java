@@ -1,5 +1,6 @@
 package dev.cairn.json;
 
+import dev.cairn.gotext.GoText;
 import java.util.Arrays;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

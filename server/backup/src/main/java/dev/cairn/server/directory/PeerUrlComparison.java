@@ -2,9 +2,9 @@ package dev.cairn.server.directory;
 
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.config.ServerConfig;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -147,7 +147,7 @@ public final class PeerUrlComparison {
                 .setMessage(message)
                 .addKeyValue("url", url.text())
                 .addKeyValue("host", host)
-                .addKeyValue("retry-interval", ServerConfig.format(retry))
+                .addKeyValue("retry-interval", GoDuration.format(retry))
                 .addKeyValue("error", failure.getMessage())
                 .log();
     }

@@ -1,13 +1,13 @@
 package dev.cairn.server.discovery;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.mvccpb.Event;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.server.config.DiscoverySettings;
-import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.net.EventLoops;
 import java.time.Duration;
@@ -249,7 +249,7 @@ public final class Registry {
         Duration pause = PAUSE.multipliedBy(1L << failures);
         line(LOG.atWarn(), "retry connecting to discovery service")
                 .addKeyValue("reason", step)
-                .addKeyValue("backoff", ServerConfig.format(pause))
+                .addKeyValue("backoff", GoDuration.format(pause))
                 .log();
         TimeUnit.NANOSECONDS.sleep(pause.toNanos());
     }

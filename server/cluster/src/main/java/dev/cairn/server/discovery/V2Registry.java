@@ -1,10 +1,10 @@
 package dev.cairn.server.discovery;
 
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.DiscoveryUrl;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.InitialCluster;
-import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.membership.MemberIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -306,7 +306,7 @@ public final class V2Registry {
         Duration pause = PAUSE.multipliedBy(1L << failures);
         line(LOG.atInfo(), "retry connecting to discovery service")
                 .addKeyValue("reason", step)
-                .addKeyValue("backoff", ServerConfig.format(pause))
+                .addKeyValue("backoff", GoDuration.format(pause))
                 .log();
         TimeUnit.NANOSECONDS.sleep(pause.toNanos());
     }

@@ -1,8 +1,8 @@
 package dev.cairn.server.peer;
 
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
-import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.metrics.Counter;
 import java.time.Duration;
 import java.util.HashMap;
@@ -55,11 +55,10 @@ public final class HeartbeatWatch {
                         "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from"
                                 + " slow disk")
                 .addKeyValue("to", Long.toHexString(message.to()))
-                .addKeyValue("heartbeat-interval", ServerConfig.format(Duration.ofNanos(intervalNanos)))
-                .addKeyValue("expected-duration", ServerConfig.format(Duration.ofNanos(2 * intervalNanos)))
+                .addKeyValue("heartbeat-interval", GoDuration.format(Duration.ofNanos(intervalNanos)))
+                .addKeyValue("expected-duration", GoDuration.format(Duration.ofNanos(2 * intervalNanos)))
                 .addKeyValue(
-                        "exceeded-duration",
-                        ServerConfig.format(Duration.ofNanos(nowNanos - before - 2 * intervalNanos)))
+                        "exceeded-duration", GoDuration.format(Duration.ofNanos(nowNanos - before - 2 * intervalNanos)))
                 .log();
     }
 }

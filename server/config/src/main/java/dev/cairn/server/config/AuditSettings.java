@@ -1,5 +1,6 @@
 package dev.cairn.server.config;
 
+import dev.cairn.gotext.GoText;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -69,7 +70,7 @@ public record AuditSettings(
         }
 
         private static ConfigException invalid(String rule, String reason) {
-            return new ConfigException("invalid rule " + GoSyntax.quote(rule) + " in --audit-rules: " + reason);
+            return new ConfigException("invalid rule " + GoText.quote(rule) + " in --audit-rules: " + reason);
         }
     }
 

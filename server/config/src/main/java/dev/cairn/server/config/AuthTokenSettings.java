@@ -1,5 +1,6 @@
 package dev.cairn.server.config;
 
+import dev.cairn.gotext.GoText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,7 @@ public record AuthTokenSettings(String kind, Map<String, String> options) {
         for (int i = 1; i < parts.length; i++) {
             String[] pair = parts[i].split("=", -1);
             if (pair.length != 2 || options.put(pair[0], pair[1]) != null) {
-                throw new ConfigException("invalid token option: " + GoSyntax.quote(parts[i]));
+                throw new ConfigException("invalid token option: " + GoText.quote(parts[i]));
             }
         }
         return new AuthTokenSettings(parts[0], options);

@@ -1,5 +1,6 @@
 package dev.cairn.server.config;
 
+import dev.cairn.gotext.GoText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,7 @@ public final class CommandLine {
             return new Outcome.Exit(2, "", e.getMessage() + "\n" + HelpText.usage(), List.of());
         }
         if (positional < arguments.size()) {
-            return failed(GoSyntax.quote(arguments.get(positional)) + " is not a valid flag");
+            return failed(GoText.quote(arguments.get(positional)) + " is not a valid flag");
         }
         if (values.get(Options.VERSION)) {
             return new Outcome.Exit(0, Release.versionText(), "", List.of());
@@ -90,7 +91,7 @@ public final class CommandLine {
     private Outcome build(Values given, Validation.Source source) {
         String level = given.get(Options.LOG_LEVEL);
         if (!LogSettings.isLevel(level)) {
-            return new Outcome.Exit(2, "", "panic: unrecognized level: " + GoSyntax.quote(level) + "\n", List.of());
+            return new Outcome.Exit(2, "", "panic: unrecognized level: " + GoText.quote(level) + "\n", List.of());
         }
         try {
             Validation.check(given, source, notices);
@@ -180,7 +181,7 @@ public final class CommandLine {
                 values.put(option, option.parse(value));
             } catch (ConfigException e) {
                 throw new ConfigException(
-                        "invalid value " + GoSyntax.quote(value) + " for flag -" + name + ": " + e.getMessage());
+                        "invalid value " + GoText.quote(value) + " for flag -" + name + ": " + e.getMessage());
             }
         }
         return at;
@@ -192,7 +193,7 @@ public final class CommandLine {
             values.put(option, option.parse(text));
         } catch (ConfigException e) {
             throw new ConfigException(
-                    "invalid boolean value " + GoSyntax.quote(text) + " for -" + option.name + ": " + e.getMessage());
+                    "invalid boolean value " + GoText.quote(text) + " for -" + option.name + ": " + e.getMessage());
         }
     }
 
@@ -251,7 +252,7 @@ public final class CommandLine {
                             variable));
                 }
             } catch (ConfigException e) {
-                error = "invalid value " + GoSyntax.quote(text) + " for " + variable + ": " + e.getMessage();
+                error = "invalid value " + GoText.quote(text) + " for " + variable + ": " + e.getMessage();
             }
         }
         for (Map.Entry<String, String> entry : unknown.entrySet()) {

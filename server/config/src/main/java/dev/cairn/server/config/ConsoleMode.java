@@ -1,5 +1,7 @@
 package dev.cairn.server.config;
 
+import dev.cairn.gotext.GoText;
+
 /** The values of {@code --console}. */
 public enum ConsoleMode {
     /** The default: read-only, for connections over loopback that no proxy has forwarded. */
@@ -14,7 +16,7 @@ public enum ConsoleMode {
             case "off" -> OFF;
             case "read" -> READ;
             case "write" -> WRITE;
-            default -> throw new ConfigException("--console must be off, read or write, not " + GoSyntax.quote(text));
+            default -> throw new ConfigException("--console must be off, read or write, not " + GoText.quote(text));
         };
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.server.config;
 
+import dev.cairn.gotext.GoText;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -68,11 +69,11 @@ public record EtcdUrl(String scheme, String host, int port, String text) impleme
         int slash = text.indexOf('/');
         String scheme = colon >= 0 && (slash < 0 || colon < slash) ? text.substring(0, colon) : "";
         if (colon == 0) {
-            throw new ConfigException("parse " + GoSyntax.quote(text) + ": missing protocol scheme");
+            throw new ConfigException("parse " + GoText.quote(text) + ": missing protocol scheme");
         }
         if (!scheme.isEmpty() && !isScheme(scheme)) {
             throw new ConfigException(
-                    "parse " + GoSyntax.quote(text) + ": first path segment in URL cannot contain colon");
+                    "parse " + GoText.quote(text) + ": first path segment in URL cannot contain colon");
         }
         return switch (scheme.toLowerCase(java.util.Locale.ROOT)) {
             case "http", "https" -> http(scheme.toLowerCase(java.util.Locale.ROOT), text);
@@ -89,7 +90,7 @@ public record EtcdUrl(String scheme, String host, int port, String text) impleme
             String escape = text.substring(at, Math.min(text.length(), at + 3));
             if (!escape.matches("%[0-9a-fA-F]{2}")) {
                 throw new ConfigException(
-                        "parse " + GoSyntax.quote(text) + ": invalid URL escape " + GoSyntax.quote(escape));
+                        "parse " + GoText.quote(text) + ": invalid URL escape " + GoText.quote(escape));
             }
         }
     }
@@ -125,8 +126,8 @@ public record EtcdUrl(String scheme, String host, int port, String text) impleme
         String portText = split < 0 ? "" : hostPort.substring(split + 1);
         for (int i = 0; i < portText.length(); i++) {
             if (portText.charAt(i) < '0' || portText.charAt(i) > '9') {
-                throw new ConfigException("parse " + GoSyntax.quote(text) + ": invalid port "
-                        + GoSyntax.quote(":" + portText) + " after host");
+                throw new ConfigException("parse " + GoText.quote(text) + ": invalid port "
+                        + GoText.quote(":" + portText) + " after host");
             }
         }
         if (split < 0 || (!bracketed && host.indexOf(':') >= 0)) {

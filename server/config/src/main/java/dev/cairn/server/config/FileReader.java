@@ -1,6 +1,7 @@
 package dev.cairn.server.config;
 
 import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoText;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.AccessDeniedException;
@@ -170,7 +171,7 @@ final class FileReader {
                 }
                 case CHOICE -> {
                     if (option == Options.INITIAL_CLUSTER_STATE) {
-                        throw new ConfigException("unexpected clusterState " + GoSyntax.quote(text));
+                        throw new ConfigException("unexpected clusterState " + GoText.quote(text));
                     }
                     // An invalid v2-deprecation in a file is ignored.
                     return option.defaultText;

@@ -1,5 +1,6 @@
 package dev.cairn.server.config;
 
+import dev.cairn.gotext.GoText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -183,7 +184,7 @@ final class Option<T> {
         } catch (ConfigException e) {
             reason = GoSyntax.RANGE.equals(e.getMessage()) ? "value out of range" : "invalid syntax";
         }
-        throw new ConfigException("strconv.ParseUint: parsing " + GoSyntax.quote(text) + ": " + reason);
+        throw new ConfigException("strconv.ParseUint: parsing " + GoText.quote(text) + ": " + reason);
     }
 
     private static Duration duration(String text) throws ConfigException {
@@ -215,7 +216,7 @@ final class Option<T> {
         // etcd parses the value as a list and names the first invalid part.
         for (String part : text.split(",", -1)) {
             if (!choices.contains(part)) {
-                throw new ConfigException("invalid value " + GoSyntax.quote(part));
+                throw new ConfigException("invalid value " + GoText.quote(part));
             }
         }
         return text;
@@ -239,7 +240,7 @@ final class Option<T> {
                 on = GoSyntax.bool(value);
             } catch (ConfigException e) {
                 throw new ConfigException("invalid value of " + gate + "=" + value
-                        + ", err: strconv.ParseBool: parsing " + GoSyntax.quote(value) + ": invalid syntax");
+                        + ", err: strconv.ParseBool: parsing " + GoText.quote(value) + ": invalid syntax");
             }
             gates.put(gate, on);
         }

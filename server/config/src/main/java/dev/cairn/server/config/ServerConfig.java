@@ -590,11 +590,6 @@ public final class ServerConfig {
                 Validation.checkedRotation(values));
     }
 
-    /** A duration in the form of etcd's log lines and responses. */
-    public static String format(Duration duration) {
-        return GoSyntax.format(duration);
-    }
-
     private static Duration positiveOr(Duration duration, Duration otherwise) {
         return duration.isZero() || duration.isNegative() ? otherwise : duration;
     }

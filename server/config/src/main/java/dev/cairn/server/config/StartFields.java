@@ -1,5 +1,6 @@
 package dev.cairn.server.config;
 
+import dev.cairn.gotext.GoDuration;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -51,7 +52,7 @@ public final class StartFields {
         fields.put("initial-cluster-token", config.initialClusterToken());
         addLimits(fields, config);
         addDiscovery(fields, config);
-        fields.put("downgrade-check-interval", ServerConfig.format(config.downgradeCheckTime()));
+        fields.put("downgrade-check-interval", GoDuration.format(config.downgradeCheckTime()));
         fields.put("max-learners", config.maxLearners());
         fields.put("v2-deprecation", config.value(Options.V2_DEPRECATION));
         fields.put("java-version", Runtime.version().toString());
@@ -65,10 +66,10 @@ public final class StartFields {
         fields.put("pre-vote", config.preVote());
         fields.put("feature-gates", gates(config));
         fields.put("initial-corrupt-check", config.isEnabled(FeatureGate.INITIAL_CORRUPT_CHECK));
-        fields.put("corrupt-check-time-interval", ServerConfig.format(config.corruptCheckTime()));
-        fields.put("compact-check-time-interval", ServerConfig.format(config.compactHashCheckTime()));
+        fields.put("corrupt-check-time-interval", GoDuration.format(config.corruptCheckTime()));
+        fields.put("compact-check-time-interval", GoDuration.format(config.compactHashCheckTime()));
         fields.put("auto-compaction-mode", config.value(Options.AUTO_COMPACTION_MODE));
-        String retention = ServerConfig.format(config.autoCompactionPeriod());
+        String retention = GoDuration.format(config.autoCompactionPeriod());
         fields.put("auto-compaction-retention", retention);
         fields.put("auto-compaction-interval", retention);
     }
@@ -85,7 +86,7 @@ public final class StartFields {
                 Options.DISCOVERY_REQUEST_TIMEOUT,
                 Options.DISCOVERY_KEEPALIVE_TIME,
                 Options.DISCOVERY_KEEPALIVE_TIMEOUT)) {
-            fields.put(limit.name, ServerConfig.format((Duration) config.value(limit)));
+            fields.put(limit.name, GoDuration.format((Duration) config.value(limit)));
         }
         for (Option<?> option : List.of(
                 Options.DISCOVERY_INSECURE_TRANSPORT,
@@ -112,6 +113,6 @@ public final class StartFields {
     }
 
     private static String millis(long millis) {
-        return ServerConfig.format(Duration.ofMillis(millis));
+        return GoDuration.format(Duration.ofMillis(millis));
     }
 }

@@ -1,5 +1,7 @@
 package dev.cairn.server.config;
 
+import dev.cairn.gotext.GoDuration;
+import dev.cairn.gotext.GoText;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -96,7 +98,7 @@ final class Validation {
         if (values.get(option).compareTo(option.defaultValue()) < 0) {
             values.put(option, option.defaultValue());
             notices.add(Notice.info(
-                    option.name + " increased to minimum value: " + GoSyntax.format(option.defaultValue())));
+                    option.name + " increased to minimum value: " + GoDuration.format(option.defaultValue())));
         }
     }
 
@@ -106,7 +108,7 @@ final class Validation {
             throw new ConfigException("--logger=capnslog is removed in v3.5");
         }
         if (!logger.equals("zap")) {
-            throw new ConfigException("unknown logger option " + GoSyntax.quote(logger));
+            throw new ConfigException("unknown logger option " + GoText.quote(logger));
         }
         List<String> outputs = logOutputs(values, source);
         values.put(Options.LOG_OUTPUTS, outputs);
@@ -125,7 +127,7 @@ final class Validation {
         if (outputs.contains(LogSettings.JOURNAL) && outputs.size() > 1) {
             List<String> quoted = new ArrayList<>();
             for (String output : outputs) {
-                quoted.add(GoSyntax.quote(output));
+                quoted.add(GoText.quote(output));
             }
             throw new ConfigException("running with systemd/journal but other '--log-outputs' values (["
                     + String.join(" ", quoted)
@@ -201,13 +203,13 @@ final class Validation {
     private static void hosts(Values values) throws ConfigException {
         for (EtcdUrl url : values.get(Options.INITIAL_ADVERTISE_PEER_URLS)) {
             if (url.host().isEmpty()) {
-                throw new ConfigException("--initial-advertise-peer-urls " + GoSyntax.quote(url.text())
+                throw new ConfigException("--initial-advertise-peer-urls " + GoText.quote(url.text())
                         + " must be \"host:port\" (unexpected empty host (" + url.text() + "))");
             }
         }
         for (EtcdUrl url : values.get(Options.ADVERTISE_CLIENT_URLS)) {
             if (url.host().isEmpty()) {
-                throw new ConfigException("--advertise-client-urls " + GoSyntax.quote(url.text())
+                throw new ConfigException("--advertise-client-urls " + GoText.quote(url.text())
                         + " must be in the format \"host:port\", \"unix:/path/to/socket\" or \"unixs:/path/to/socket\""
                         + " (unexpected empty host (" + url.text() + "))");
             }
@@ -284,7 +286,7 @@ final class Validation {
             throw new ConfigException("undefined auto-compaction-mode");
         }
         if (!mode.equals("periodic") && !mode.equals("revision")) {
-            throw new ConfigException("unknown auto-compaction-mode " + GoSyntax.quote(mode));
+            throw new ConfigException("unknown auto-compaction-mode " + GoText.quote(mode));
         }
     }
 
@@ -295,7 +297,7 @@ final class Validation {
         }
         Duration check = values.get(Options.COMPACT_HASH_CHECK_TIME);
         if (check.isZero() || check.isNegative()) {
-            throw new ConfigException("--compact-hash-check-time must be >0 (set to " + GoSyntax.format(check) + ")");
+            throw new ConfigException("--compact-hash-check-time must be >0 (set to " + GoDuration.format(check) + ")");
         }
         if (values.get(Options.ENABLE_DISTRIBUTED_TRACING)) {
             long samples = values.get(Options.DISTRIBUTED_TRACING_SAMPLING_RATE);
@@ -312,7 +314,7 @@ final class Validation {
         Duration corrupt = values.get(Options.CORRUPT_CHECK_TIME);
         if (corrupt.isNegative()) {
             // etcd accepts this value and then ends with a stack trace.
-            throw new ConfigException("--corrupt-check-time must be >=0 (set to " + GoSyntax.format(corrupt) + ")");
+            throw new ConfigException("--corrupt-check-time must be >=0 (set to " + GoDuration.format(corrupt) + ")");
         }
     }
 
@@ -337,7 +339,7 @@ final class Validation {
         Duration interval = values.get(Options.BACKUP_INTERVAL);
         if (interval.compareTo(BACKUP_INTERVAL_MIN) < 0) {
             throw new ConfigException(
-                    "--backup-interval must be at least 1s (set to " + GoSyntax.format(interval) + ")");
+                    "--backup-interval must be at least 1s (set to " + GoDuration.format(interval) + ")");
         }
     }
 
@@ -382,7 +384,7 @@ final class Validation {
     private static void tlsVersion(String version) throws ConfigException {
         if (!version.isEmpty() && !version.equals("TLS1.2") && !version.equals("TLS1.3")) {
             throw new ConfigException(
-                    "unexpected TLS version " + GoSyntax.quote(version) + " (must be one of: TLS1.2, TLS1.3)");
+                    "unexpected TLS version " + GoText.quote(version) + " (must be one of: TLS1.2, TLS1.3)");
         }
     }
 

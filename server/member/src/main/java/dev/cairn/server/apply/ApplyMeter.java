@@ -1,12 +1,12 @@
 package dev.cairn.server.apply;
 
 import com.google.protobuf.MessageLite;
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.mvcc.DeferredAnswer;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.RequestKind;
 import dev.cairn.server.api.RequestText;
-import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.metrics.Histogram;
 import dev.cairn.server.metrics.ServerMetrics;
 import java.time.Duration;
@@ -56,8 +56,8 @@ public final class ApplyMeter {
             metrics.slowApplyTotal.increment();
             var line = LOG.atWarn()
                     .setMessage("apply request took too long")
-                    .addKeyValue("took", ServerConfig.format(Duration.ofNanos(took)))
-                    .addKeyValue("expected-duration", ServerConfig.format(expected))
+                    .addKeyValue("took", GoDuration.format(Duration.ofNanos(took)))
+                    .addKeyValue("expected-duration", GoDuration.format(expected))
                     .addKeyValue("prefix", "")
                     .addKeyValue("request", RequestText.of(request))
                     .addKeyValue("response", size(response));
@@ -66,7 +66,7 @@ public final class ApplyMeter {
         if (error != null && !success) {
             LOG.atWarn()
                     .setMessage("failed to apply request")
-                    .addKeyValue("took", ServerConfig.format(Duration.ofNanos(took)))
+                    .addKeyValue("took", GoDuration.format(Duration.ofNanos(took)))
                     .addKeyValue("request", RequestText.of(request))
                     .addKeyValue("response", size(response))
                     .addKeyValue("error", error.message())

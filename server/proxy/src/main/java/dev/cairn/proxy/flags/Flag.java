@@ -1,5 +1,6 @@
 package dev.cairn.proxy.flags;
 
+import dev.cairn.gotext.GoText;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.GoSyntax;
 import java.util.ArrayList;
@@ -61,7 +62,7 @@ public record Flag(String name, Kind kind, String standard, String usage) {
     String explanation() {
         return switch (kind) {
             case BOOL -> usage + (standard.equals("true") ? " (default true)" : "");
-            case STRING -> usage + (standard.isEmpty() ? "" : " (default " + GoSyntax.quote(standard) + ")");
+            case STRING -> usage + (standard.isEmpty() ? "" : " (default " + GoText.quote(standard) + ")");
             case STRINGS -> usage + (standard.isEmpty() ? "" : " (default [" + standard + "])");
             case DURATION -> usage + (standard.equals("0s") ? "" : " (default " + standard + ")");
             case INT, UINT, UINT32 -> usage + (standard.equals("0") ? "" : " (default " + standard + ")");
@@ -75,8 +76,7 @@ public record Flag(String name, Kind kind, String standard, String usage) {
                 try {
                     GoSyntax.bool(text);
                 } catch (ConfigException e) {
-                    throw new ConfigException(
-                            "strconv.ParseBool: parsing " + GoSyntax.quote(text) + ": invalid syntax");
+                    throw new ConfigException("strconv.ParseBool: parsing " + GoText.quote(text) + ": invalid syntax");
                 }
             }
             case DURATION -> GoSyntax.duration(text);
@@ -85,7 +85,7 @@ public record Flag(String name, Kind kind, String standard, String usage) {
             case UINT32 -> {
                 if (number("strconv.ParseUint", text) > UINT32_MAX) {
                     throw new ConfigException(
-                            "strconv.ParseUint: parsing " + GoSyntax.quote(text) + ": value out of range");
+                            "strconv.ParseUint: parsing " + GoText.quote(text) + ": value out of range");
                 }
             }
             case STRING, STRINGS -> {
@@ -100,7 +100,7 @@ public record Flag(String name, Kind kind, String standard, String usage) {
             return kind == Kind.INT ? GoSyntax.signed(text) : GoSyntax.unsigned(text);
         } catch (ConfigException e) {
             String reason = GoSyntax.RANGE.equals(e.getMessage()) ? "value out of range" : "invalid syntax";
-            throw new ConfigException(function + ": parsing " + GoSyntax.quote(text) + ": " + reason);
+            throw new ConfigException(function + ": parsing " + GoText.quote(text) + ": " + reason);
         }
     }
 

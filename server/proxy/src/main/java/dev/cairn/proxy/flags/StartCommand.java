@@ -1,5 +1,6 @@
 package dev.cairn.proxy.flags;
 
+import dev.cairn.gotext.GoText;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.GoSyntax;
 import java.util.ArrayList;
@@ -133,7 +134,7 @@ public final class StartCommand {
         try {
             values.put(flag, value);
         } catch (ConfigException e) {
-            throw new ConfigException("invalid argument " + GoSyntax.quote(value) + " for \"--" + flag.name()
+            throw new ConfigException("invalid argument " + GoText.quote(value) + " for \"--" + flag.name()
                     + "\" flag: " + e.getMessage());
         }
     }

@@ -2,8 +2,8 @@ package dev.cairn.proxy.tcp;
 
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.net.ListenAddress;
 import dev.cairn.server.net.TcpKeepAlive;
@@ -146,7 +146,7 @@ public final class TcpProxy {
         LOG.atWarn()
                 .setMessage("deactivated endpoint")
                 .addKeyValue("address", backend)
-                .addKeyValue("interval", ServerConfig.format(retryDelay))
+                .addKeyValue("interval", GoDuration.format(retryDelay))
                 .addKeyValue("error", error)
                 .log();
     }
@@ -222,7 +222,7 @@ public final class TcpProxy {
                         LOG.atWarn()
                                 .setMessage("failed to activate endpoint (stay inactive for another interval)")
                                 .addKeyValue("address", backend)
-                                .addKeyValue("interval", ServerConfig.format(retryDelay))
+                                .addKeyValue("interval", GoDuration.format(retryDelay))
                                 .addKeyValue("error", String.valueOf(outcome))
                                 .log();
                     }

@@ -1,13 +1,13 @@
 package dev.cairn.server.rpc;
 
 import com.google.protobuf.MessageLite;
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.server.api.RequestText;
-import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.metrics.Histogram;
 import dev.cairn.server.metrics.ServerMetrics;
 import io.grpc.ForwardingServerCall;
@@ -162,7 +162,7 @@ public final class CallMeter implements ServerInterceptor {
             (slow && !LOG.isDebugEnabled() ? LOG.atWarn() : LOG.atDebug())
                     .setMessage("request stats")
                     .addKeyValue("start time", Instant.now().minusNanos(nanos).toString())
-                    .addKeyValue("time spent", ServerConfig.format(Duration.ofNanos(nanos)))
+                    .addKeyValue("time spent", GoDuration.format(Duration.ofNanos(nanos)))
                     .addKeyValue("remote", String.valueOf(remote).replaceFirst("^/", ""))
                     .addKeyValue("response type", "/" + method)
                     .addKeyValue("request count", stats.requestCount())
@@ -181,8 +181,8 @@ public final class CallMeter implements ServerInterceptor {
         metrics.slowApplyTotal.increment();
         var line = LOG.atWarn()
                 .setMessage("apply request took too long")
-                .addKeyValue("took", ServerConfig.format(Duration.ofNanos(nanos)))
-                .addKeyValue("expected-duration", ServerConfig.format(expectedRead))
+                .addKeyValue("took", GoDuration.format(Duration.ofNanos(nanos)))
+                .addKeyValue("expected-duration", GoDuration.format(expectedRead))
                 .addKeyValue("prefix", prefix)
                 .addKeyValue("request", RequestText.of(request))
                 .addKeyValue("response", readResponse(response));

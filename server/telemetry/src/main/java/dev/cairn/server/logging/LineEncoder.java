@@ -5,6 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import ch.qos.logback.core.encoder.EncoderBase;
+import dev.cairn.gotext.GoDuration;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -228,7 +229,7 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
         } else if (value instanceof Number) {
             line.append(value);
         } else if (value instanceof Duration duration) {
-            text(line, dev.cairn.server.config.ServerConfig.format(duration));
+            text(line, GoDuration.format(duration));
         } else if (value instanceof Collection<?> elements) {
             line.append('[');
             String divider = "";

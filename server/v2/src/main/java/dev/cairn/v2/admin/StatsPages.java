@@ -1,6 +1,6 @@
 package dev.cairn.v2.admin;
 
-import dev.cairn.server.config.ServerConfig;
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
 import dev.cairn.server.http.Json;
@@ -78,7 +78,7 @@ final class StatsPages {
                 + ",\"state\":\"" + (leads() ? "StateLeader" : "StateFollower") + "\""
                 + ",\"startTime\":" + time(started)
                 + ",\"leaderInfo\":{\"leader\":" + (leader == 0 ? "\"\"" : hex(leader))
-                + ",\"uptime\":" + Json.quote(ServerConfig.format(Duration.between(since, clock.instant())))
+                + ",\"uptime\":" + Json.quote(GoDuration.format(Duration.between(since, clock.instant())))
                 + ",\"startTime\":" + time(since) + "}"
                 + ",\"recvAppendRequestCnt\":" + received.count() + rates("recv", received)
                 + ",\"sendAppendRequestCnt\":" + sent.count() + rates("send", sent) + "}";

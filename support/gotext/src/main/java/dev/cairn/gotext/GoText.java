@@ -1,18 +1,17 @@
-package dev.cairn.json;
+package dev.cairn.gotext;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
 /** Formats bytes and strings like Go does in its messages. Stateless. */
-final class GoText {
-    private static final int LATIN_1_MAX = 0xff;
+public final class GoText {
     private static final int CHARACTER_BYTES_MAX = 4;
 
     private GoText() {}
 
     /** Returns one byte in single quotes, as the character with that number. */
-    static String character(byte value) {
+    public static String character(byte value) {
         int c = value & 0xff;
         return switch (c) {
             case '\'' -> "'\\''";
@@ -21,8 +20,15 @@ final class GoText {
         };
     }
 
+    /** Returns the text in double quotes, with escapes for quotes, backslashes and control characters. */
+    public static String quote(String text) {
+        StringBuilder quoted = new StringBuilder(text.length() + 2).append('"');
+        text.codePoints().forEach(c -> quoted.append(escaped(c)));
+        return quoted.append('"').toString();
+    }
+
     /** Returns bytes as a string in double quotes. Bytes that are not UTF-8 are shown as numbers. */
-    static String quoted(byte[] bytes) {
+    public static String quote(byte[] bytes) {
         StringBuilder quoted = new StringBuilder(bytes.length + 2).append('"');
         for (int at = 0; at < bytes.length; ) {
             int length = 1;
@@ -34,7 +40,7 @@ final class GoText {
                 at++;
             } else {
                 int c = new String(bytes, at, length, StandardCharsets.UTF_8).codePointAt(0);
-                quoted.append(c == '"' ? "\\\"" : escaped(c));
+                quoted.append(escaped(c));
                 at += length;
             }
         }
@@ -64,6 +70,7 @@ final class GoText {
             case '\r' -> "\\r";
             case '\t' -> "\\t";
             case 0x0b -> "\\v";
+            case '"' -> "\\\"";
             case '\\' -> "\\\\";
             default -> {
                 if (c < ' ' || c == 0x7f) {
@@ -71,7 +78,7 @@ final class GoText {
                 }
                 // Latin-1's control characters, no-break space and soft hyphen are shown as numbers too.
                 boolean hidden = c > 0x7f && c <= 0xa0 || c == 0xad;
-                yield hidden && c <= LATIN_1_MAX ? String.format("\\u%04x", c) : Character.toString(c);
+                yield hidden ? String.format("\\u%04x", c) : Character.toString(c);
             }
         };
     }
