@@ -117,7 +117,7 @@ final class AnswerRetention {
      */
     DeferredKeyValues stored(int field, long main) throws KvException {
         Factory from = Objects.requireNonNull(factory);
-        CompactionPins.Hold hold = from.pins.hold(DeferredKeyValues.IDLE_MAX_NANOS, main);
+        CompactionPins.Hold hold = from.pins.hold(CompactionPins.IDLE_MAX_NANOS, main);
         DeferredKeyValues range = new DeferredKeyValues(from.state, hold, field, memory.share());
         addDeferred(range);
         if (main < from.state.compacted()) {

@@ -18,6 +18,9 @@ import java.util.List;
  * then no longer be used, and reports so.
  */
 final class CompactionPins {
+    /** The age limit for readers that renew their hold with each piece: one minute. */
+    static final long IDLE_MAX_NANOS = 60_000_000_000L;
+
     private final long ageMaxNanos;
     private final List<Hold> held = new ArrayList<>();
 

@@ -88,7 +88,7 @@ public final class ContentInspection {
     public void finish() {
         leased.forEach((key, lease) -> {
             if (!leases.contains(lease)) {
-                onProblem.accept(StoreInspection.shown(key) + " is attached to lease " + Long.toHexString(lease)
+                onProblem.accept(KeyText.describe(key) + " is attached to lease " + Long.toHexString(lease)
                         + ", which is not in bucket " + Table.LEASE.bucket());
             }
         });

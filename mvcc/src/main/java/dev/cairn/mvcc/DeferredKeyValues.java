@@ -10,15 +10,13 @@ import java.nio.ByteBuffer;
  * from the store in pieces; each call of {@link #read} is one short transaction.
  *
  * <p><b>Compaction</b> does not remove them until this list is closed ({@link CompactionPins}). The delay is limited: a
- * compaction does not wait for a list that was not read for {@link #IDLE_MAX_NANOS}, and the next read fails.
+ * compaction does not wait for a list that was not read for {@link CompactionPins#IDLE_MAX_NANOS}, and the next read
+ * fails.
  *
  * <p><b>Damage.</b> The client is told the total length before any key-value is read. If the key-values turn out to
  * have another length, or to belong to other keys than those that were counted, the response is broken off.
  */
 final class DeferredKeyValues extends DeferredRange {
-    /** One minute. */
-    static final long IDLE_MAX_NANOS = 60_000_000_000L;
-
     private final StoreState state;
     private final CompactionPins.Hold hold;
     private final byte tag;

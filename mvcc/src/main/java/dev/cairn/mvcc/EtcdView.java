@@ -22,18 +22,18 @@ final class EtcdView {
     private EtcdView() {}
 
     /** Visits all buckets; names and keys in byte order. */
-    static void visit(ReadView view, MvccStore.BucketVisitor visitor) {
+    static void visit(ReadView view, BucketVisitor visitor) {
         visit(view.txn(), visitor, to -> visitRevisions(view, to));
     }
 
     /** As {@link #visit}, without the pairs of the bucket with the revisions. */
-    static void visitTables(ReadTxn txn, MvccStore.BucketVisitor visitor) {
+    static void visitTables(ReadTxn txn, BucketVisitor visitor) {
         visit(txn, visitor, to -> {});
     }
 
     private static void visit(
-            ReadTxn txn, MvccStore.BucketVisitor visitor, Consumer<MvccStore.BucketVisitor> revisions) {
-        TreeMap<String, Consumer<MvccStore.BucketVisitor>> buckets = new TreeMap<>();
+            ReadTxn txn, BucketVisitor visitor, Consumer<BucketVisitor> revisions) {
+        TreeMap<String, Consumer<BucketVisitor>> buckets = new TreeMap<>();
         for (Table table : Table.values()) {
             buckets.put(table.bucket(), to -> visitTable(txn, table, to));
         }
@@ -44,7 +44,7 @@ final class EtcdView {
         });
     }
 
-    private static void visitTable(ReadTxn txn, Table table, MvccStore.BucketVisitor visitor) {
+    private static void visitTable(ReadTxn txn, Table table, BucketVisitor visitor) {
         try (KeyTable.Scan scan = SmallTables.stored(table).scan(txn, ByteString.EMPTY)) {
             for (; !scan.atEnd(); scan.next()) {
                 visitor.pair(scan.key(), ByteString.copyFrom(scan.value()));
@@ -52,7 +52,7 @@ final class EtcdView {
         }
     }
 
-    private static void visitRevisions(ReadView view, MvccStore.BucketVisitor visitor) {
+    private static void visitRevisions(ReadView view, BucketVisitor visitor) {
         try (Cursor cursor = view.txn().cursor(Layout.REV)) {
             for (boolean found = cursor.first(); found; found = cursor.next()) {
                 ByteBuffer record = cursor.value();
@@ -64,9 +64,9 @@ final class EtcdView {
     }
 
     /** The digest of {@code Maintenance.Hash}: CRC-32C over each bucket's name and pairs. */
-    static int hash(Consumer<MvccStore.BucketVisitor> export) {
+    static int hash(Consumer<BucketVisitor> export) {
         CRC32C crc = new CRC32C();
-        export.accept(new MvccStore.BucketVisitor() {
+        export.accept(new BucketVisitor() {
             private boolean inMeta;
 
             @Override

@@ -42,7 +42,7 @@ final class HistoryReader {
                     collect(view, start, piece);
                     if (piece.splitAt != null && hold == null) {
                         // From now on the whole revision is kept, if it is still there now.
-                        hold = pins.hold(DeferredKeyValues.IDLE_MAX_NANOS, NO_REVISION);
+                        hold = pins.hold(CompactionPins.IDLE_MAX_NANOS, NO_REVISION);
                         hold.releaseBefore(piece.lastMain);
                     } else if (hold != null && hold.isBroken()) {
                         throw new KvException(KvException.Reason.COMPACTED);

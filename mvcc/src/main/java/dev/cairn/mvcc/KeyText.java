@@ -12,6 +12,8 @@ import java.util.HexFormat;
 public final class KeyText {
     private static final HexFormat ESCAPES = HexFormat.of().withPrefix("%").withUpperCase();
 
+    private static final int DESCRIBED_BYTES_MAX = 100;
+
     private KeyText() {}
 
     public static String of(ByteString key) {
@@ -56,5 +58,16 @@ public final class KeyText {
     /** One character for each byte, so that the searches of {@link String} work on bytes. */
     public static String raw(ByteString bytes) {
         return bytes.toString(StandardCharsets.ISO_8859_1);
+    }
+
+    /** The start of a key for a report of damage: as text if it is printable ASCII, else in hexadecimal. */
+    static String describe(ByteString key) {
+        ByteString start = key.size() > DESCRIBED_BYTES_MAX ? key.substring(0, DESCRIBED_BYTES_MAX) : key;
+        boolean text = true;
+        for (int i = 0; i < start.size(); i++) {
+            text &= start.byteAt(i) >= ' ' && start.byteAt(i) < 127;
+        }
+        String printed = text ? "'" + start.toStringUtf8() + "'" : HexFormat.of().formatHex(start.toByteArray());
+        return "key " + printed + (start.size() < key.size() ? "... (" + key.size() + " bytes)" : "");
     }
 }

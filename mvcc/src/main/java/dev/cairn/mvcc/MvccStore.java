@@ -45,13 +45,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /** For reads that need not make way for others. */
-    public static final Runnable UNSLICED = () -> {};
+    public static final Runnable UNSLICED = ReadView.UNSLICED;
 
     private static final EventListener NO_LISTENER = (mainRevision, events) -> {};
 
     /** Package-private for tests that inspect the internal state. */
     final StoreState state;
 
+    private final Accounting accounting;
     private final StoreFlusher flusher;
     private final Compactor compactor;
     private final CompactionPins pins = new CompactionPins(StoreImage.AGE_MAX_NANOS);
@@ -75,6 +76,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     private MvccStore(RecoveredState recovered, StoreState state, StoreOptions options) {
         this.state = state;
+        this.accounting = Accounting.of(state);
         this.meter = options.meter();
         this.hashes = new KvHashes();
         this.compactor = new Compactor(state, hashes, pins, options, recovered.finished(), recovered.scheduled());
@@ -87,7 +89,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         this.appliedAtOpen = recovered.applied();
         this.retentionFactory = new AnswerRetention.Factory(state, pins, AnswerMemory.ofProcess());
         this.appliedIndex = recovered.applied().index();
-        state.quotas.restore(tables);
+        accounting.quotas().restore(tables);
     }
 
     /**
@@ -207,7 +209,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public RangeResult range(RangeRequest request) throws KvException {
         meter.onRange();
-        state.reads.record(request.getKey());
+        accounting.reads().record(request.getKey());
         RangeQuery query = new RangeQuery(request);
         return atRevision(request.getRevision(), (view, main, current) -> query.evaluate(view, main, current));
     }
@@ -230,7 +232,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public RangeResult range(RangeRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
         meter.onRange();
-        state.reads.record(request.getKey());
+        accounting.reads().record(request.getKey());
         RangeQuery query = new RangeQuery(request);
         return atRevision(
                 request.getRevision(),
@@ -262,7 +264,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public RangeReader rangeStream(RangeRequest request, long keptBytesMax) throws KvException {
         meter.onRange();
-        state.reads.record(request.getKey());
+        accounting.reads().record(request.getKey());
         return atRevision(
                 request.getRevision(),
                 (view, main, current) ->
@@ -278,7 +280,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return atRevision(
                 0,
                 (view, main, current) ->
-                        TxnEvaluator.read(request, state, meter, leases, view, current, AnswerRetention.NONE));
+                        TxnEvaluator.read(request, state, accounting, meter, leases, view, current, AnswerRetention.NONE));
     }
 
     /**
@@ -295,7 +297,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
                         keptBytesMax,
                         retention -> DeferredAnswer.of(
                                 TxnEvaluator.read(
-                                        request, state, meter, leases, view.slicedBy(endSlice), current, retention),
+                                        request, state, accounting, meter, leases, view.slicedBy(endSlice), current, retention),
                                 retention.owners())));
     }
 
@@ -327,16 +329,16 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     /** The keys that were put or deleted lately. */
     public KeySampler sampledWrites() {
-        return state.writes;
+        return accounting.writes();
     }
 
     /** The first keys of the ranges that were read lately. */
     public KeySampler sampledReads() {
-        return state.reads;
+        return accounting.reads();
     }
 
     public PrefixQuotas quotas() {
-        return state.quotas;
+        return accounting.quotas();
     }
 
     /**
@@ -345,7 +347,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * @throws KvException QUOTA_EXCEEDED if there would be too many
      */
     public QuotaUsage setQuota(PrefixQuota quota) throws KvException {
-        return state.quotas.set(quota, this);
+        return accounting.quotas().set(quota, this);
     }
 
     /** A read on a view that holds every revision up to {@code current} and is readable at {@code main}. */
@@ -422,11 +424,11 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     private PutResponse put(PutRequest request, AnswerRetention retention) throws KvException {
         beginWrite();
-        try (WriteScope scope = new WriteScope(state, flusher, leases, walk, retention)) {
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, retention)) {
             // If both checks fail, the lease error is returned, as in etcd.
             TxnEvaluator.checkLease(request, leases);
             TxnEvaluator.checkKept(request, scope.view());
-            QuotaCheck.ofPut(state.quotas, scope.view(), request);
+            QuotaCheck.ofPut(accounting.quotas(), scope.view(), request);
             if (TxnEvaluator.meterPut(meter, request) > 1) {
                 meter.onTxn();
             }
@@ -467,7 +469,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         if (TxnEvaluator.meterDelete(meter, request) > 1) {
             meter.onTxn();
         }
-        try (WriteScope scope = new WriteScope(state, flusher, leases, walk, retention)) {
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, retention)) {
             DeleteRangeResponse response = scope.deleteRange(request);
             scope.finish(listener);
             return response;
@@ -508,8 +510,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     private TxnResponse txn(TxnRequest request, AnswerRetention retention) throws KvException {
         beginWrite();
-        try (WriteScope scope = new WriteScope(state, flusher, leases, walk, retention)) {
-            TxnResponse response = TxnEvaluator.write(request, state, meter, leases, scope, retention);
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, retention)) {
+            TxnResponse response = TxnEvaluator.write(request, state, accounting, meter, leases, scope, retention);
             scope.finish(listener);
             return response;
         }
@@ -522,7 +524,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public int deleteKeys(Collection<ByteString> keys) {
         beginWrite();
-        try (WriteScope scope = new WriteScope(state, flusher, leases, walk, AnswerRetention.UNREAD)) {
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, AnswerRetention.UNREAD)) {
             int deleted = scope.deleteKeys(keys);
             keys.forEach(key -> meter.onDelete());
             if (keys.size() > 1) {
@@ -733,7 +735,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         Backend before = flusher.replace(newer.take(state.failure()), newer.recovered(), pins);
         appliedIndex = index;
         walk = LeaseKeyScan.none(state);
-        state.quotas.restore(tables);
+        accounting.quotas().restore(tables);
         return before::close;
     }
 
@@ -741,13 +743,5 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     @Override
     public void close() {
         flusher.close();
-    }
-
-    /** Receives the content of etcd's buckets. */
-    public interface BucketVisitor {
-        /** Starts a bucket; its pairs follow. Also called for empty buckets. */
-        void bucket(String name);
-
-        void pair(ByteString key, ByteString value);
     }
 }

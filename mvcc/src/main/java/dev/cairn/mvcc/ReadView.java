@@ -31,6 +31,9 @@ final class ReadView implements AutoCloseable {
     /** The entries of one slice of a long read: about half a millisecond. */
     static final int SLICE_ENTRIES = 2048;
 
+    /** The action between the slices of a read that need not make way for others. */
+    static final Runnable UNSLICED = () -> {};
+
     private final Overlay.View overlay;
     private final ReadTxn txn;
     private final KeyCounts counts;
@@ -40,7 +43,7 @@ final class ReadView implements AutoCloseable {
     private @Nullable Cursor records;
     private boolean recordRead;
     private @Nullable Revision lastRecord;
-    private Runnable endSlice = MvccStore.UNSLICED;
+    private Runnable endSlice = UNSLICED;
     private int sliceEntries;
 
     /** The arguments must be obtained in the order described in {@link Overlay}. */

@@ -46,7 +46,7 @@ final class RevisionReader implements AutoCloseable {
             decompressor.decompress(stored, id -> DictionaryTable.load(txn, id, failure), to);
         } catch (DataFormatException e) {
             ByteString key = KeyValues.keyOf(CompressedKeyValue.fields(stored));
-            throw failure.damaged("cannot decompress a value of " + StoreInspection.shown(key) + ": " + e.getMessage());
+            throw failure.damaged("cannot decompress a value of " + KeyText.describe(key) + ": " + e.getMessage());
         }
     }
 

@@ -303,7 +303,7 @@ final class StoreFlusher implements Flusher {
             // This must come before the exchange, so that a reader of an image that already sees the new store also
             // sees that its pin is broken.
             pins.breakAll();
-            Backend before = state.replace(index, recovered);
+            Backend before = state.replace(index, recovered.current(), recovered.compacted(), recovered.keys());
             compactor.restart(recovered.finished(), recovered.scheduled());
             durableIndex = recovered.applied().index();
             durableRevision = recovered.current();

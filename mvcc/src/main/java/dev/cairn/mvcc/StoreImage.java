@@ -69,7 +69,7 @@ public final class StoreImage implements AutoCloseable {
         CompactionPins.Hold hold = holds.hold();
         try (ReadView view = state.stored()) {
             List<Bucket> buckets = new ArrayList<>();
-            EtcdView.visitTables(view.txn(), new MvccStore.BucketVisitor() {
+            EtcdView.visitTables(view.txn(), new BucketVisitor() {
                 @Override
                 public void bucket(String name) {
                     buckets.add(new Bucket(name, name.equals(EtcdView.KEY_BUCKET), new ArrayList<>()));

@@ -9,7 +9,6 @@ import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +28,6 @@ public final class StoreInspection {
     private static final long INDEX_BYTES_MAX = 16 << 20;
 
     /** The number of bytes of a key that messages show. */
-    private static final int SHOWN_BYTES = 100;
 
     private final Backend backend;
     private final RevisionReader revisions;
@@ -163,7 +161,7 @@ public final class StoreInspection {
                 note("idx (keys)", checked++, all);
                 ByteString key = scan.key();
                 if (!KeyState.isComplete(scan.value())) {
-                    problem("table idx, " + shown(key) + ": invalid state of "
+                    problem("table idx, " + KeyText.describe(key) + ": invalid state of "
                             + scan.value().remaining() + " bytes");
                     continue;
                 }
@@ -172,7 +170,7 @@ public final class StoreInspection {
                 checkNewest(txn, key, state);
                 named += isForgotten(state.tombstone(), state.revision(), recovered) ? 0 : 1;
                 if (state.lease() != 0 && leases.get(txn, leaseKey(state.lease())) == null) {
-                    problem(shown(key) + " is attached to lease " + Long.toHexString(state.lease())
+                    problem(KeyText.describe(key) + " is attached to lease " + Long.toHexString(state.lease())
                             + ", which is not in table " + Table.LEASE.bucket());
                 }
             }
@@ -186,7 +184,7 @@ public final class StoreInspection {
     }
 
     private void checkNewest(ReadTxn txn, ByteString key, KeyState state) {
-        String place = "table idx, " + shown(key) + ", whose newest revision is " + state.revision();
+        String place = "table idx, " + KeyText.describe(key) + ", whose newest revision is " + state.revision();
         ByteBuffer record = txn.get(Layout.REV, Layout.revisionKey(state.revision()));
         if (record == null) {
             problem(place + ": the revision is not in table rev");
@@ -205,7 +203,7 @@ public final class StoreInspection {
                 && keyValue.lease() == state.lease()
                 && (state.keyValueBytes() == 0 || state.keyValueBytes() == RevisionRecord.keyValueBytes(record));
         if (!same) {
-            problem(place + ": does not match the record in table rev, which belongs to " + shown(keyValue.key()));
+            problem(place + ": does not match the record in table rev, which belongs to " + KeyText.describe(keyValue.key()));
         }
     }
 
@@ -285,7 +283,7 @@ public final class StoreInspection {
     }
 
     private void checkOwned(ReadTxn txn, Revision at, Revision id, boolean milestone, ByteString key) {
-        String place = "table rev, revision " + at + " of " + shown(key);
+        String place = "table rev, revision " + at + " of " + KeyText.describe(key);
         ByteBuffer entry = ReadView.IDX.get(txn, key);
         if (entry == null) {
             problem(place + ": the key is not in table idx");
@@ -414,16 +412,5 @@ public final class StoreInspection {
 
     private static ByteString leaseKey(long lease) {
         return ByteString.copyFrom(Layout.longBytes(lease));
-    }
-
-    /** A key as shown in messages: as text if it is printable ASCII, else in hexadecimal. */
-    static String shown(ByteString key) {
-        ByteString start = key.size() > SHOWN_BYTES ? key.substring(0, SHOWN_BYTES) : key;
-        boolean text = true;
-        for (int i = 0; i < start.size(); i++) {
-            text &= start.byteAt(i) >= ' ' && start.byteAt(i) < 127;
-        }
-        String shown = text ? "'" + start.toStringUtf8() + "'" : HexFormat.of().formatHex(start.toByteArray());
-        return "key " + shown + (start.size() < key.size() ? "... (" + key.size() + " bytes)" : "");
     }
 }

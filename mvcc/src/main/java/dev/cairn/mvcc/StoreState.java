@@ -20,10 +20,6 @@ final class StoreState {
     /** The parts from which a view is created. */
     private record Base(BufferedIndex backend, Overlay overlay, KeyCounts counts) {}
 
-    final PrefixQuotas quotas = new PrefixQuotas(this);
-    final KeySampler writes = new KeySampler();
-    final KeySampler reads = new KeySampler();
-
     private final StoreFailure failure;
     private final RevisionReader revisions;
 
@@ -67,11 +63,11 @@ final class StoreState {
      *
      * @return the previous backend, which may still have readers
      */
-    Backend replace(BufferedIndex newer, RecoveredState recovered) {
+    Backend replace(BufferedIndex newer, long newCurrent, long newCompacted, long newKeys) {
         Backend before = base.backend();
-        compacted = Math.max(compacted, recovered.compacted());
+        compacted = Math.max(compacted, newCompacted);
         base = new Base(newer, new Overlay(), new KeyCounts(base.counts().sizes()));
-        publish(recovered.current(), recovered.keys());
+        publish(newCurrent, newKeys);
         refreshSavedBytes();
         return before;
     }

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TxnEvaluator {
     private final StoreState state;
+    private final Accounting accounting;
     private final StoreMeter meter;
     private final LeaseAttachments leases;
     private final @Nullable ReadView readOnly;
@@ -50,6 +51,7 @@ final class TxnEvaluator {
 
     private TxnEvaluator(
             StoreState state,
+            Accounting accounting,
             StoreMeter meter,
             LeaseAttachments leases,
             @Nullable ReadView readOnly,
@@ -57,6 +59,7 @@ final class TxnEvaluator {
             @Nullable WriteScope scope,
             AnswerRetention retention) {
         this.state = state;
+        this.accounting = accounting;
         this.meter = meter;
         this.leases = leases;
         this.readOnly = readOnly;
@@ -69,25 +72,27 @@ final class TxnEvaluator {
     static TxnResponse write(
             TxnRequest request,
             StoreState state,
+            Accounting accounting,
             StoreMeter meter,
             LeaseAttachments leases,
             WriteScope scope,
             AnswerRetention retention)
             throws KvException {
-        return new TxnEvaluator(state, meter, leases, null, state.current(), scope, retention).evaluate(request);
+        return new TxnEvaluator(state, accounting, meter, leases, null, state.current(), scope, retention).evaluate(request);
     }
 
     /** Evaluates compares and ranges at the given revision. */
     static TxnResponse read(
             TxnRequest request,
             StoreState state,
+            Accounting accounting,
             StoreMeter meter,
             LeaseAttachments leases,
             ReadView view,
             long current,
             AnswerRetention retention)
             throws KvException {
-        return new TxnEvaluator(state, meter, leases, view, current, null, retention).evaluate(request);
+        return new TxnEvaluator(state, accounting, meter, leases, view, current, null, retention).evaluate(request);
     }
 
     private TxnResponse evaluate(TxnRequest request) throws KvException {
@@ -107,7 +112,7 @@ final class TxnEvaluator {
             }
         }
         if (scope != null) {
-            QuotaCheck.ofOperations(state.quotas, view(), taken);
+            QuotaCheck.ofOperations(accounting.quotas(), view(), taken);
             // etcd evaluates compares and operations in separate backend transactions, so they are counted separately.
             meterTxn();
         }
@@ -275,7 +280,7 @@ final class TxnEvaluator {
         if (!retention.isRead()) {
             return RangeResponse.getDefaultInstance();
         }
-        state.reads.record(request.getKey());
+        accounting.reads().record(request.getKey());
         long main = request.getRevision() > 0 ? request.getRevision() : revision();
         try {
             RangeResult result = new RangeQuery(request).evaluate(view(), main, revision(), retention);

@@ -25,6 +25,7 @@ final class WriteScope implements AutoCloseable {
     private static final int KEYS_AT_ONCE = 1000;
 
     private final StoreState state;
+    private final Accounting accounting;
     private final LeaseAttachments leases;
     private final LeaseKeyScan scan;
     private final StoreFlusher flusher;
@@ -44,12 +45,14 @@ final class WriteScope implements AutoCloseable {
 
     WriteScope(
             StoreState state,
+            Accounting accounting,
             StoreFlusher flusher,
             LeaseAttachments leases,
             LeaseKeyScan scan,
             AnswerRetention retention) {
         this.flusher = flusher;
         this.state = state;
+        this.accounting = accounting;
         this.leases = leases;
         this.scan = scan;
         this.retention = retention;
@@ -91,7 +94,7 @@ final class WriteScope implements AutoCloseable {
         ByteString keyValue = KeyValues.encode(key, create, revision.main(), version, value, lease);
         KeyState created = new KeyState(
                 predecessor.id(), revision, predecessor.nextStep(), false, create, version, lease, keyValue.size());
-        state.quotas.written(view, key, old, value);
+        accounting.quotas().written(view, key, old, value);
         add(key, created, predecessor, keyValue);
         if (!lives) {
             keys++;
@@ -191,7 +194,7 @@ final class WriteScope implements AutoCloseable {
         Revision revision = nextRevision();
         Predecessor predecessor = predecessor(old, revision);
         KeyState deleted = KeyState.tombstone(predecessor.id(), revision, predecessor.nextStep());
-        state.quotas.written(view, key, old, null);
+        accounting.quotas().written(view, key, old, null);
         add(key, deleted, predecessor, KeyValues.tombstone(key));
         keys--;
         scan.keyDeleted(key);
@@ -233,7 +236,7 @@ final class WriteScope implements AutoCloseable {
         Version version = new Version(
                 key, created, keyValue, predecessor.revision(), predecessor.tombstone(), active.newest(key));
         active.add(version);
-        state.writes.record(key);
+        accounting.writes().record(key);
         changes++;
         if (!partlyFlushed) {
             events.add(version.event());

@@ -154,7 +154,7 @@ class DeferredRangeTest {
     }
 
     /** Ignores all pairs. An export is used here because it waits for the compactions that can run. */
-    private static final class Nothing implements MvccStore.BucketVisitor {
+    private static final class Nothing implements BucketVisitor {
         @Override
         public void bucket(String name) {}
 

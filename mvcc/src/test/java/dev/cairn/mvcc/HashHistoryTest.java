@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(60)
 class HashHistoryTest {
-    private static final MvccStore.BucketVisitor NOTHING = new MvccStore.BucketVisitor() {
+    private static final BucketVisitor NOTHING = new BucketVisitor() {
         @Override
         public void bucket(String name) {}
 

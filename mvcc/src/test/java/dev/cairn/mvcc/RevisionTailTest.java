@@ -55,7 +55,7 @@ class RevisionTailTest {
 
     private static List<String> rowsOf(MvccStore store) {
         List<String> rows = new ArrayList<>();
-        store.export(new MvccStore.BucketVisitor() {
+        store.export(new BucketVisitor() {
             private boolean revisions;
 
             @Override

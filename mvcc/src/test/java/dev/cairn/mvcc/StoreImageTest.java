@@ -53,7 +53,7 @@ class StoreImageTest {
         }
     }
 
-    private static final class Lines implements MvccStore.BucketVisitor {
+    private static final class Lines implements BucketVisitor {
         final List<String> lines = new ArrayList<>();
 
         @Override

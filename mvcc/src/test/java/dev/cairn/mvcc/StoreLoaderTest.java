@@ -94,7 +94,7 @@ class StoreLoaderTest {
     /** Loads the content that a database file of the store would have. */
     private static void load(MvccStore from, StoreLoader into) throws InvalidContentException {
         InvalidContentException[] refused = new InvalidContentException[1];
-        from.export(new MvccStore.BucketVisitor() {
+        from.export(new BucketVisitor() {
             private String bucket = "";
 
             @Override

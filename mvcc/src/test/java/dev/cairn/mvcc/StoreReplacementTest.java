@@ -53,7 +53,7 @@ class StoreReplacementTest {
 
     private static StoreReplacement copy(MvccStore from, StoreOptions into) throws Exception {
         try (StoreLoader loader = StoreLoader.open(into)) {
-            from.export(new MvccStore.BucketVisitor() {
+            from.export(new BucketVisitor() {
                 private String bucket = "";
 
                 @Override

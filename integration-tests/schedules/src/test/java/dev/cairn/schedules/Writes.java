@@ -1,6 +1,7 @@
 package dev.cairn.schedules;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.MvccStore;
@@ -35,7 +36,7 @@ final class Writes {
     /** What a member builds from the snapshot of this store. */
     static StoreReplacement copy(MvccStore from, StoreOptions into) throws InvalidContentException {
         try (StoreLoader loader = StoreLoader.open(into)) {
-            from.export(new MvccStore.BucketVisitor() {
+            from.export(new BucketVisitor() {
                 /** Null for the revisions. */
                 private Table table;
 

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
+import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
@@ -177,7 +178,7 @@ class SnapshotStreamsTest {
             database.check();
             List<String> expected = new ArrayList<>();
             List<Integer> pairs = new ArrayList<>();
-            store.export(new MvccStore.BucketVisitor() {
+            store.export(new BucketVisitor() {
                 @Override
                 public void bucket(String name) {
                     expected.add(name);

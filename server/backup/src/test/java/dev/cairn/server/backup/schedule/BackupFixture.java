@@ -2,6 +2,7 @@ package dev.cairn.server.backup.schedule;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeaseAttachments;
 import dev.cairn.mvcc.MvccStore;
@@ -246,7 +247,7 @@ final class BackupFixture {
         return contentOf(new TableSource() {
             @Override
             public void visit(Visitor visitor) {
-                twin.export(new MvccStore.BucketVisitor() {
+                twin.export(new BucketVisitor() {
                     @Override
                     public void bucket(String name) {
                         try {
