@@ -1,7 +1,7 @@
 package dev.cairn.mvcc;
 
 import dev.cairn.mvcc.backend.Backend;
-import dev.cairn.mvcc.backend.BackendFigures;
+import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.Retired;
@@ -336,8 +336,8 @@ final class BufferedIndex implements Backend {
     }
 
     @Override
-    public BackendFigures figures() {
-        return backend.figures();
+    public BackendStats stats() {
+        return backend.stats();
     }
 
     @Override

@@ -2,7 +2,7 @@ package dev.cairn.mvcc;
 
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
-import dev.cairn.mvcc.backend.BackendFigures;
+import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.Retired;
@@ -115,8 +115,8 @@ final class ChecksummedBackend implements Backend {
     }
 
     @Override
-    public BackendFigures figures() {
-        return backend.figures();
+    public BackendStats stats() {
+        return backend.stats();
     }
 
     @Override

@@ -20,7 +20,7 @@ final class DeferredKeyValues extends DeferredRange {
     private final StoreState state;
     private final CompactionPins.Hold hold;
     private final byte tag;
-    private final AnswerMemory.Share memory;
+    private final ResponseMemory.Share memory;
     private final RevisionList revisions = new RevisionList();
     private final RevisionList.Walk left = revisions.walk();
     private final Tally expected = new Tally();
@@ -51,7 +51,7 @@ final class DeferredKeyValues extends DeferredRange {
      * @param field the number of the response field that holds the key-values; below 16, so that the tag is one byte
      * @param memory the share for the list of revisions
      */
-    DeferredKeyValues(StoreState state, CompactionPins.Hold hold, int field, AnswerMemory.Share memory) {
+    DeferredKeyValues(StoreState state, CompactionPins.Hold hold, int field, ResponseMemory.Share memory) {
         this.state = state;
         this.hold = hold;
         this.tag = (byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);

@@ -32,9 +32,9 @@ final class DeferredKeys extends DeferredRange {
     private int end;
     private int keyValues;
     private long encodedBytes;
-    private final AnswerMemory.Share memory;
+    private final ResponseMemory.Share memory;
 
-    DeferredKeys(AnswerMemory.Share memory) {
+    DeferredKeys(ResponseMemory.Share memory) {
         this.memory = memory;
     }
 

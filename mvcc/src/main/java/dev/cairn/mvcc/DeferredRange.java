@@ -20,7 +20,7 @@ public abstract sealed class DeferredRange implements AutoCloseable permits Defe
     /**
      * Adds the key-value at the cursor. Called while the range is evaluated.
      *
-     * @throws KvException ANSWER_TOO_LARGE
+     * @throws KvException RESPONSE_TOO_LARGE
      */
     abstract void add(RangeCursor cursor) throws KvException;
 

@@ -48,7 +48,7 @@ final class KeyExplorer {
                     add(key).setValueBytes(cursor.valueBytes(key));
                     from = KeyRange.single(key).end();
                 } else {
-                    ByteString folder = KeyRange.owned(key.substring(0, at + separator.length()));
+                    ByteString folder = KeyRange.copyOf(key.substring(0, at + separator.length()));
                     add(folder).setFolder(true);
                     from = KeyRange.ofPrefix(folder).end();
                 }

@@ -77,7 +77,7 @@ public record KeyRange(ByteString start, @Nullable ByteString end) {
      * Copies a key that is to be kept. The key of a request may share the bytes of a whole log entry, and would keep
      * these from being garbage-collected.
      */
-    public static ByteString owned(ByteString key) {
+    public static ByteString copyOf(ByteString key) {
         return UnsafeByteOperations.unsafeWrap(key.toByteArray());
     }
 

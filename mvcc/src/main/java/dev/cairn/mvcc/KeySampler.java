@@ -43,7 +43,7 @@ public final class KeySampler {
     }
 
     private void add(ByteString key, long drawn) {
-        Weighted sample = new Weighted(KeyRange.owned(key.substring(0, Math.min(key.size(), KEY_BYTES_MAX))), drawn);
+        Weighted sample = new Weighted(KeyRange.copyOf(key.substring(0, Math.min(key.size(), KEY_BYTES_MAX))), drawn);
         synchronized (lock) {
             List<Weighted> samples = intervals.getLast().samples();
             samples.add(sample);

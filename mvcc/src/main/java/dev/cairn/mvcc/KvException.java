@@ -13,8 +13,8 @@ public final class KvException extends Exception {
         FUTURE_REVISION,
         KEY_NOT_FOUND,
         LEASE_NOT_FOUND,
-        /** See {@link AnswerMemory}. */
-        ANSWER_TOO_LARGE,
+        /** See {@link ResponseMemory}. */
+        RESPONSE_TOO_LARGE,
         /** See {@link PrefixQuotas}. The message names the prefix and the limit. */
         QUOTA_EXCEEDED,
     }

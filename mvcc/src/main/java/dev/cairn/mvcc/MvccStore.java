@@ -3,7 +3,7 @@ package dev.cairn.mvcc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.mvcc.backend.Backend;
-import dev.cairn.mvcc.backend.BackendFigures;
+import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.proto.cairnpb.BrowseRequest;
 import dev.cairn.proto.cairnpb.HistoryResponse;
@@ -62,7 +62,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     private final long overlayBytesMax;
     private final HistoryReader history;
     private final AppliedState appliedAtOpen;
-    private final AnswerRetention.Factory retentionFactory;
+    private final ResponseRetention.Factory retentionFactory;
 
     // Confined to the apply loop once the loop runs.
 
@@ -87,7 +87,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         this.history = new HistoryReader(state, pins);
         this.walk = LeaseKeyScan.none(state);
         this.appliedAtOpen = recovered.applied();
-        this.retentionFactory = new AnswerRetention.Factory(state, pins, AnswerMemory.ofProcess());
+        this.retentionFactory = new ResponseRetention.Factory(state, pins, ResponseMemory.ofProcess());
         this.appliedIndex = recovered.applied().index();
         accounting.quotas().restore(tables);
     }
@@ -177,8 +177,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     }
 
     /** Size figures of the backend, for metrics. Thread-safe. */
-    public BackendFigures storage() {
-        return state.backend().figures();
+    public BackendStats storage() {
+        return state.backend().stats();
     }
 
     /** The estimated memory taken by changes that are not flushed yet, in bytes. Thread-safe. */
@@ -219,7 +219,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * remaining key-values are only measured, and their values are read later, through {@link RangeResult#rest}. Close
      * the result.
      *
-     * @throws KvException also ANSWER_TOO_LARGE
+     * @throws KvException also RESPONSE_TOO_LARGE
      */
     public RangeResult range(RangeRequest request, long keptBytesMax) throws KvException {
         return range(request, keptBytesMax, UNSLICED);
@@ -268,7 +268,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return atRevision(
                 request.getRevision(),
                 (view, main, current) ->
-                        new PinnedRange(state, request, main, current, retentionFactory, keptBytesMax));
+                        new StreamedRange(state, request, main, current, retentionFactory, keptBytesMax));
     }
 
     /**
@@ -280,22 +280,22 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return atRevision(
                 0,
                 (view, main, current) ->
-                        TxnEvaluator.read(request, state, accounting, meter, leases, view, current, AnswerRetention.NONE));
+                        TxnEvaluator.read(request, state, accounting, meter, leases, view, current, ResponseRetention.NONE));
     }
 
     /**
      * As {@link #readTxn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
      *
      * @param endSlice see {@link #range(RangeRequest, long, Runnable)}
-     * @return a {@link TxnResponse}, or a {@link DeferredAnswer} if there are more key-values than that
-     * @throws KvException also ANSWER_TOO_LARGE
+     * @return a {@link TxnResponse}, or a {@link DeferredResponse} if there are more key-values than that
+     * @throws KvException also RESPONSE_TOO_LARGE
      */
     public MessageLite readTxn(TxnRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
         return atRevision(
                 0,
                 (view, main, current) -> retentionFactory.other(
                         keptBytesMax,
-                        retention -> DeferredAnswer.of(
+                        retention -> DeferredResponse.of(
                                 TxnEvaluator.read(
                                         request, state, accounting, meter, leases, view.slicedBy(endSlice), current, retention),
                                 retention.owners())));
@@ -414,15 +414,15 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      *     {@code ignore_lease}
      */
     public PutResponse put(PutRequest request) throws KvException {
-        return put(request, AnswerRetention.NONE);
+        return put(request, ResponseRetention.NONE);
     }
 
     /** As {@link #put}, if the response is not needed: it contains no key-value. */
-    public PutResponse putUnread(PutRequest request) throws KvException {
-        return put(request, AnswerRetention.UNREAD);
+    public PutResponse putWithoutResponse(PutRequest request) throws KvException {
+        return put(request, ResponseRetention.UNREAD);
     }
 
-    private PutResponse put(PutRequest request, AnswerRetention retention) throws KvException {
+    private PutResponse put(PutRequest request, ResponseRetention retention) throws KvException {
         beginWrite();
         try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, retention)) {
             // If both checks fail, the lease error is returned, as in etcd.
@@ -440,31 +440,31 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     /** Deletes all keys of the range in one revision. If there are none, no revision is created. */
     public DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
-        return deleteRange(request, AnswerRetention.NONE);
+        return deleteRange(request, ResponseRetention.NONE);
     }
 
     /** As {@link #deleteRange}, if the response is not needed: it contains no key-values. */
-    public DeleteRangeResponse deleteRangeUnread(DeleteRangeRequest request) {
-        return deleteRange(request, AnswerRetention.UNREAD);
+    public DeleteRangeResponse deleteRangeWithoutResponse(DeleteRangeRequest request) {
+        return deleteRange(request, ResponseRetention.UNREAD);
     }
 
     /**
      * As {@link #deleteRange(DeleteRangeRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in
      * memory.
      *
-     * @return a {@link DeleteRangeResponse}, or a {@link DeferredAnswer} if there are more key-values than that; null
+     * @return a {@link DeleteRangeResponse}, or a {@link DeferredResponse} if there are more key-values than that; null
      *     if the keys were deleted but there is not enough memory for the response
      */
     public @Nullable MessageLite deleteRange(DeleteRangeRequest request, long keptBytesMax) throws KvException {
         return retentionFactory
                 .other(keptBytesMax, retention -> {
                     DeleteRangeResponse response = deleteRange(request, retention);
-                    return retention.ifKept(DeferredAnswer.of(response, retention.owners()));
+                    return retention.ifKept(DeferredResponse.of(response, retention.owners()));
                 })
                 .orElse(null);
     }
 
-    private DeleteRangeResponse deleteRange(DeleteRangeRequest request, AnswerRetention retention) {
+    private DeleteRangeResponse deleteRange(DeleteRangeRequest request, ResponseRetention retention) {
         beginWrite();
         if (TxnEvaluator.meterDelete(meter, request) > 1) {
             meter.onTxn();
@@ -482,33 +482,33 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * @throws KvException for the first put or range of the branch that is refused
      */
     public TxnResponse txn(TxnRequest request) throws KvException {
-        return txn(request, AnswerRetention.NONE);
+        return txn(request, ResponseRetention.NONE);
     }
 
     /**
      * As {@link #txn}, if the response is not needed: it contains no key-values, and ranges are checked but not
      * evaluated.
      */
-    public TxnResponse txnUnread(TxnRequest request) throws KvException {
-        return txn(request, AnswerRetention.UNREAD);
+    public TxnResponse txnWithoutResponse(TxnRequest request) throws KvException {
+        return txn(request, ResponseRetention.UNREAD);
     }
 
     /**
      * As {@link #txn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
      *
-     * @return a {@link TxnResponse}, or a {@link DeferredAnswer} if there are more key-values than that; null if the
+     * @return a {@link TxnResponse}, or a {@link DeferredResponse} if there are more key-values than that; null if the
      *     transaction was executed but there is not enough memory for the response
      */
     public @Nullable MessageLite txn(TxnRequest request, long keptBytesMax) throws KvException {
         return retentionFactory
                 .other(keptBytesMax, retention -> {
                     TxnResponse response = txn(request, retention);
-                    return retention.ifKept(DeferredAnswer.of(response, retention.owners()));
+                    return retention.ifKept(DeferredResponse.of(response, retention.owners()));
                 })
                 .orElse(null);
     }
 
-    private TxnResponse txn(TxnRequest request, AnswerRetention retention) throws KvException {
+    private TxnResponse txn(TxnRequest request, ResponseRetention retention) throws KvException {
         beginWrite();
         try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, retention)) {
             TxnResponse response = TxnEvaluator.write(request, state, accounting, meter, leases, scope, retention);
@@ -524,7 +524,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public int deleteKeys(Collection<ByteString> keys) {
         beginWrite();
-        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, AnswerRetention.UNREAD)) {
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, ResponseRetention.UNREAD)) {
             int deleted = scope.deleteKeys(keys);
             keys.forEach(key -> meter.onDelete());
             if (keys.size() > 1) {

@@ -134,7 +134,7 @@ final class RangeCount {
      */
     private CountedChunks.Row row(ByteString from, @Nullable ByteString limit, boolean closesGap) {
         List<CountedChunks.Chunk> found = new ArrayList<>();
-        ByteString first = KeyRange.owned(from);
+        ByteString first = KeyRange.copyOf(from);
         int entries = 0;
         int live = 0;
         long newest = 0;
@@ -163,7 +163,7 @@ final class RangeCount {
             return new CountedChunks.Row(found, first);
         }
         found.add(new CountedChunks.Chunk(first, live, newest));
-        return new CountedChunks.Row(found, limit == null ? null : KeyRange.owned(limit));
+        return new CountedChunks.Row(found, limit == null ? null : KeyRange.copyOf(limit));
     }
 
     /** The keys of one generation, visited in ascending order. */

@@ -44,11 +44,11 @@ final class RangeQuery {
      * the response header.
      */
     RangeResult evaluate(ReadView view, long main, long shown) throws KvException {
-        return evaluate(view, main, shown, AnswerRetention.NONE);
+        return evaluate(view, main, shown, ResponseRetention.NONE);
     }
 
     /** Evaluates the range at the main revision. {@code retention} decides how much of the result is kept in memory. */
-    RangeResult evaluate(ReadView view, long main, long shown, AnswerRetention retention) throws KvException {
+    RangeResult evaluate(ReadView view, long main, long shown, ResponseRetention retention) throws KvException {
         RangeCursor cursor = view.range(range, main);
         long limit = Math.max(0, request.getLimit());
         if (request.getCountOnly()) {
@@ -63,7 +63,7 @@ final class RangeQuery {
     }
 
     private RangeResult firstInKeyOrder(
-            RangeCursor cursor, long limit, long main, long shown, AnswerRetention retention) throws KvException {
+            RangeCursor cursor, long limit, long main, long shown, ResponseRetention retention) throws KvException {
         RangeResult first = inKeyOrder(cursor, limit > 0 ? limit : Long.MAX_VALUE, main, shown, retention);
         long passed = first.keyValueCount();
         long uncounted = passed == limit ? cursor.countRest() : 0;
@@ -71,9 +71,9 @@ final class RangeQuery {
     }
 
     /** The next key-values of the cursor, at most {@code keysMax}. */
-    private RangeResult inKeyOrder(RangeCursor cursor, long keysMax, long main, long shown, AnswerRetention retention)
+    private RangeResult inKeyOrder(RangeCursor cursor, long keysMax, long main, long shown, ResponseRetention retention)
             throws KvException {
-        AnswerList list = new AnswerList(retention, RangeResponse.KVS_FIELD_NUMBER, main);
+        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
         DeferredKeys keys = request.getKeysOnly() && retention.joinsKeys() ? list.joinKeys() : null;
         for (long passed = 0; passed < keysMax && cursor.next(); passed++) {
             if (keys != null) {
@@ -94,9 +94,9 @@ final class RangeQuery {
             boolean sortsFirstOnly,
             long main,
             long shown,
-            AnswerRetention retention)
+            ResponseRetention retention)
             throws KvException {
-        try (AnswerMemory.Share workspace = retention.workspace()) {
+        try (ResponseMemory.Share workspace = retention.workspace()) {
             SortedKeys sorted = new SortedKeys(view, target, order, sortsFirstOnly ? 0 : limit, workspace);
             long count = 0;
             long passed = 0;
@@ -107,16 +107,16 @@ final class RangeQuery {
                     sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
                 }
             }
-            AnswerList list = listOf(view, sorted, limit, main, retention);
+            KeyValueCollector list = listOf(view, sorted, limit, main, retention);
             return new RangeResult(shown, count, limit > 0 && passed > limit, list.kept(), list.deferred());
         }
     }
 
-    private static AnswerList listOf(ReadView view, SortedKeys sorted, long limit, long main, AnswerRetention retention)
+    private static KeyValueCollector listOf(ReadView view, SortedKeys sorted, long limit, long main, ResponseRetention retention)
             throws KvException {
         List<SortedKeys.Key> keys = sorted.sorted();
         int size = limit == 0 ? keys.size() : (int) Math.min(keys.size(), limit);
-        AnswerList list = new AnswerList(retention, RangeResponse.KVS_FIELD_NUMBER, main);
+        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
         for (SortedKeys.Key key : keys.subList(0, size)) {
             ByteString shown = key.shown();
             if (shown != null) {
@@ -133,17 +133,17 @@ final class RangeQuery {
     /**
      * The next key-values in key order, at most {@code keysMax}. If there is a sort target, the piece is sorted by it.
      */
-    RangeResult piece(ReadView view, RangeCursor cursor, long keysMax, long main, long shown, AnswerRetention retention)
+    RangeResult piece(ReadView view, RangeCursor cursor, long keysMax, long main, long shown, ResponseRetention retention)
             throws KvException {
         if (target == SortTarget.KEY) {
             return inKeyOrder(cursor, keysMax, main, shown, retention);
         }
-        try (AnswerMemory.Share workspace = retention.workspace()) {
+        try (ResponseMemory.Share workspace = retention.workspace()) {
             SortedKeys sorted = new SortedKeys(view, target, order, 0, workspace);
             for (long passed = 1; passed <= keysMax && cursor.next(); passed++) {
                 sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
             }
-            AnswerList list = listOf(view, sorted, 0, main, retention);
+            KeyValueCollector list = listOf(view, sorted, 0, main, retention);
             return new RangeResult(shown, 0, false, list.kept(), list.deferred());
         }
     }

@@ -26,13 +26,13 @@ final class SortedKeys {
     private final ReadView view;
     private final SortTarget target;
     private final long limit;
-    private final AnswerMemory.Share memory;
+    private final ResponseMemory.Share memory;
     private final Comparator<Key> best;
     private final PriorityQueue<Key> worstFirst;
     private final List<Key> all = new ArrayList<>();
 
     /** @param memory accounts for the keys that are kept while they are sorted */
-    SortedKeys(ReadView view, SortTarget target, SortOrder order, long limit, AnswerMemory.Share memory) {
+    SortedKeys(ReadView view, SortTarget target, SortOrder order, long limit, ResponseMemory.Share memory) {
         this.view = view;
         this.target = target;
         this.limit = limit;

@@ -40,7 +40,7 @@ final class TxnEvaluator {
     private final @Nullable ReadView readOnly;
     private final long current;
     private final @Nullable WriteScope scope;
-    private final AnswerRetention retention;
+    private final ResponseRetention retention;
 
     // The selected branch of each transaction in the request, nested ones included, in the order in which the
     // transactions start.
@@ -57,7 +57,7 @@ final class TxnEvaluator {
             @Nullable ReadView readOnly,
             long current,
             @Nullable WriteScope scope,
-            AnswerRetention retention) {
+            ResponseRetention retention) {
         this.state = state;
         this.accounting = accounting;
         this.meter = meter;
@@ -76,7 +76,7 @@ final class TxnEvaluator {
             StoreMeter meter,
             LeaseAttachments leases,
             WriteScope scope,
-            AnswerRetention retention)
+            ResponseRetention retention)
             throws KvException {
         return new TxnEvaluator(state, accounting, meter, leases, null, state.current(), scope, retention).evaluate(request);
     }
@@ -90,7 +90,7 @@ final class TxnEvaluator {
             LeaseAttachments leases,
             ReadView view,
             long current,
-            AnswerRetention retention)
+            ResponseRetention retention)
             throws KvException {
         return new TxnEvaluator(state, accounting, meter, leases, view, current, null, retention).evaluate(request);
     }

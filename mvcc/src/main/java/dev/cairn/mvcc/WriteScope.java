@@ -29,7 +29,7 @@ final class WriteScope implements AutoCloseable {
     private final LeaseAttachments leases;
     private final LeaseKeyScan scan;
     private final StoreFlusher flusher;
-    private final AnswerRetention retention;
+    private final ResponseRetention retention;
     private final long base;
 
     // Replaced when the flusher takes over the changes written so far.
@@ -49,7 +49,7 @@ final class WriteScope implements AutoCloseable {
             StoreFlusher flusher,
             LeaseAttachments leases,
             LeaseKeyScan scan,
-            AnswerRetention retention) {
+            ResponseRetention retention) {
         this.flusher = flusher;
         this.state = state;
         this.accounting = accounting;
@@ -72,12 +72,12 @@ final class WriteScope implements AutoCloseable {
     }
 
     PutResponse put(PutRequest request) {
-        ByteString key = KeyRange.owned(request.getKey());
+        ByteString key = KeyRange.copyOf(request.getKey());
         KeyState old = view.newest(key);
         boolean lives = old != null && !old.tombstone();
-        AnswerList previous = null;
+        KeyValueCollector previous = null;
         if (request.getPrevKv() && old != null) {
-            previous = new AnswerList(retention, PutResponse.PREV_KV_FIELD_NUMBER, base);
+            previous = new KeyValueCollector(retention, PutResponse.PREV_KV_FIELD_NUMBER, base);
             addPrevious(old, previous);
         }
         ByteString value = request.getValue();
@@ -111,13 +111,13 @@ final class WriteScope implements AutoCloseable {
             return response.build();
         }
         previous.kept().forEach(each -> response.setPrevKv(KeyValues.decode(each)));
-        PutResponse answer = response.build();
-        retention.assign(answer, previous.deferred());
-        return answer;
+        PutResponse built = response.build();
+        retention.assign(built, previous.deferred());
+        return built;
     }
 
     /** Adds the version that a write replaces to the response, if it exists and the response is needed. */
-    private void addPrevious(KeyState old, AnswerList previous) {
+    private void addPrevious(KeyState old, KeyValueCollector previous) {
         if (old.tombstone() || !retention.isRead()) {
             return;
         }
@@ -133,11 +133,11 @@ final class WriteScope implements AutoCloseable {
     }
 
     DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
-        AnswerList previous = new AnswerList(retention, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, base);
+        KeyValueCollector previous = new KeyValueCollector(retention, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, base);
         KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
         long deleted = 0;
         if (range.isSingle()) {
-            deleted += delete(KeyRange.owned(range.start()), request.getPrevKv() ? previous : null) ? 1 : 0;
+            deleted += delete(KeyRange.copyOf(range.start()), request.getPrevKv() ? previous : null) ? 1 : 0;
         } else {
             // Deletes in batches: a cursor must not continue over keys that were changed since, and a list of all keys
             // could be long.
@@ -156,9 +156,9 @@ final class WriteScope implements AutoCloseable {
         DeleteRangeResponse.Builder response =
                 DeleteRangeResponse.newBuilder().setHeader(header(revision())).setDeleted(deleted);
         previous.kept().forEach(each -> response.addPrevKvs(KeyValues.decode(each)));
-        DeleteRangeResponse answer = response.build();
-        retention.assign(answer, previous.deferred());
-        return answer;
+        DeleteRangeResponse built = response.build();
+        retention.assign(built, previous.deferred());
+        return built;
     }
 
     /** The first live keys of the range. */
@@ -183,7 +183,7 @@ final class WriteScope implements AutoCloseable {
         return deleted;
     }
 
-    private boolean delete(ByteString key, @Nullable AnswerList previous) {
+    private boolean delete(ByteString key, @Nullable KeyValueCollector previous) {
         KeyState old = view.newest(key);
         if (old == null || old.tombstone()) {
             return false;

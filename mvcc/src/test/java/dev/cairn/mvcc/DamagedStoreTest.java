@@ -129,13 +129,13 @@ class DamagedStoreTest {
         return requests;
     }
 
-    private static Map<String, Object> answers(MvccStore store) throws Exception {
-        Map<String, Object> answers = new LinkedHashMap<>();
+    private static Map<String, Object> responses(MvccStore store) throws Exception {
+        Map<String, Object> responses = new LinkedHashMap<>();
         for (Map.Entry<String, Callable<Object>> request :
                 requests(store, store.currentRevision()).entrySet()) {
-            answers.put(request.getKey(), request.getValue().call());
+            responses.put(request.getKey(), request.getValue().call());
         }
-        return answers;
+        return responses;
     }
 
     /** Sends all requests and compares the results. Returns how often damage was reported. */
@@ -149,7 +149,7 @@ class DamagedStoreTest {
                     requests(store, current).entrySet()) {
                 try {
                     assertThat(request.getValue().call())
-                            .as("%s, answer to: %s", damage, request.getKey())
+                            .as("%s, response to: %s", damage, request.getKey())
                             .isEqualTo(expected.get(request.getKey()));
                 } catch (DamagedStoreException e) {
                     refusals++;
@@ -207,7 +207,7 @@ class DamagedStoreTest {
         long current;
         try (MvccStore store = MvccStore.open(StoreOptions.of(disk))) {
             fill(store, random);
-            expected = answers(store);
+            expected = responses(store);
             current = store.currentRevision();
         }
         assertThat(compare(disk, expected, current, "no damage")).isZero();
@@ -243,7 +243,7 @@ class DamagedStoreTest {
         long current;
         try (MvccStore store = MvccStore.open(StoreOptions.of(sound))) {
             fill(store, random);
-            expected = answers(store);
+            expected = responses(store);
             current = store.currentRevision();
         }
         byte[] file = Files.readAllBytes(directory.resolve("sound/data.mdb"));

@@ -189,7 +189,7 @@ class DeferredRangeTest {
     void shouldReportCompactedWhenItsHoldWasBroken() throws KvException {
         CompactionPins pins = new CompactionPins(StoreImage.AGE_MAX_NANOS);
         DeferredKeyValues deferred = new DeferredKeyValues(
-                store.state, pins.hold(0, 0), RangeResponse.KVS_FIELD_NUMBER, new AnswerMemory(1 << 20).share());
+                store.state, pins.hold(0, 0), RangeResponse.KVS_FIELD_NUMBER, new ResponseMemory(1 << 20).share());
         for (String key : List.of("a", "b")) {
             store.put(
                     PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());

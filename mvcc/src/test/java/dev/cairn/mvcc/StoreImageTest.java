@@ -136,7 +136,7 @@ class StoreImageTest {
     }
 
     @Test
-    void shouldAnswerTheSameDigestWhetherOrNotCompactionIsHeldBack() throws KvException {
+    void shouldReturnTheSameDigestWhetherOrNotCompactionIsHeldBack() throws KvException {
         write(500);
         int held;
         try (StoreImage image = store.image()) {

@@ -25,8 +25,8 @@ chance = random.Random(seed)
 def call(path, body):
     request = urllib.request.Request(url + path, json.dumps(body).encode())
     try:
-        with urllib.request.urlopen(request) as answer:
-            return json.load(answer)
+        with urllib.request.urlopen(request) as response:
+            return json.load(response)
     except urllib.error.HTTPError as error:
         return {"error": json.load(error)}
 
@@ -66,15 +66,15 @@ for _ in range(steps):
         print("txn", text(one), text(v1), text(two), text(v2))
     elif what < 73 and current > max(compacted, 0):
         revision = chance.randrange(max(compacted + 1, current - 15, 0), current + 1)
-        answer = call("/v3/kv/compaction", {"revision": revision, "physical": True})
-        assert "error" not in answer, answer
+        response = call("/v3/kv/compaction", {"revision": revision, "physical": True})
+        assert "error" not in response, response
         compacted = revision
         print("compact", revision)
     else:
         revision = chance.choice([0, 0, max(0, compacted), max(0, current - chance.randrange(10))])
-        answer = call("/v3/maintenance/hashkv", {"revision": revision})
-        if "error" in answer:
+        response = call("/v3/maintenance/hashkv", {"revision": revision})
+        if "error" in response:
             print("hash", revision, "error")
         else:
-            print("hash", revision, answer.get("hash", 0), answer.get("compact_revision", 0),
-                  answer.get("hash_revision", 0))
+            print("hash", revision, response.get("hash", 0), response.get("compact_revision", 0),
+                  response.get("hash_revision", 0))

@@ -29,7 +29,7 @@ final class Writes {
             txn.addSuccess(RequestOp.newBuilder()
                     .setRequestPut(PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes("entry " + index))));
         }
-        store.txnUnread(txn.build());
+        store.txnWithoutResponse(txn.build());
         store.applied(index, 1);
     }
 

@@ -1,7 +1,7 @@
 package dev.cairn.sim;
 
 import dev.cairn.mvcc.backend.Backend;
-import dev.cairn.mvcc.backend.BackendFigures;
+import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.ReadTxn;
@@ -47,8 +47,8 @@ public final class SimBackend {
         }
 
         @Override
-        public BackendFigures figures() {
-            return backend.figures();
+        public BackendStats stats() {
+            return backend.stats();
         }
 
         @Override

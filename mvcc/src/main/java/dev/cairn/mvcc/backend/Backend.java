@@ -40,7 +40,7 @@ public interface Backend extends AutoCloseable {
     }
 
     /** Size figures as of the last commit. Thread-safe and cheap. */
-    BackendFigures figures();
+    BackendStats stats();
 
     /**
      * Rewrites the storage without its free pages. The caller excludes writers and {@link #close} meanwhile.

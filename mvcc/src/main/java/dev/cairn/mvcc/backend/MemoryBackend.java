@@ -82,8 +82,8 @@ public final class MemoryBackend implements Backend {
     }
 
     @Override
-    public BackendFigures figures() {
-        return new BackendFigures(0, 0, 0, Long.MAX_VALUE, 0, 0);
+    public BackendStats stats() {
+        return new BackendStats(0, 0, 0, Long.MAX_VALUE, 0, 0);
     }
 
     @Override

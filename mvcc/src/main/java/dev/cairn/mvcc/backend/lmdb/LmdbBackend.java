@@ -7,7 +7,7 @@ import dev.cairn.files.FileFailures;
 import dev.cairn.files.RetiredFile;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
-import dev.cairn.mvcc.backend.BackendFigures;
+import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.TableRef;
@@ -225,10 +225,10 @@ public final class LmdbBackend implements Backend {
     }
 
     @Override
-    public BackendFigures figures() {
+    public BackendStats stats() {
         LmdbEnvironment.Usage used = usage;
         long pages = Math.max(used.pages(), sizeOnDisk() / used.pageBytes());
-        return new BackendFigures(
+        return new BackendStats(
                 used.pageBytes(),
                 pages,
                 pages - used.pages(),

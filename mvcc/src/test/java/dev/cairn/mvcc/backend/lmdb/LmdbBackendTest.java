@@ -45,11 +45,11 @@ class LmdbBackendTest extends BackendContractTest {
         List<Long> steps = new ArrayList<>();
         try (Backend backend = LmdbBackend.open(directory.resolve("steps"), 1L << 30, TABLES)) {
             fill(backend);
-            assertThat(backend.figures().pagesFree()).isGreaterThan(100);
+            assertThat(backend.stats().pagesFree()).isGreaterThan(100);
             long before = backend.sizeInUse();
             backend.defragment(steps::add).close();
             assertThat(backend.sizeInUse()).isLessThanOrEqualTo(before);
-            assertThat(backend.figures().pagesFree()).isLessThan(20);
+            assertThat(backend.stats().pagesFree()).isLessThan(20);
             try (ReadTxn txn = backend.read();
                     Cursor cursor = txn.cursor(FIRST)) {
                 assertThat(txn.entries(FIRST)).isEqualTo(PAIRS / 2);
@@ -139,7 +139,7 @@ class LmdbBackendTest extends BackendContractTest {
     void shouldReserveFarMoreAddressesThanAnyQuotaNeeds() {
         for (long quotaBytes : new long[] {-1, 0, 2L << 30, 100L << 40, Long.MAX_VALUE}) {
             try (Backend backend = LmdbBackend.open(directory.resolve("large"), MapSize.forQuota(quotaBytes), TABLES)) {
-                assertThat(backend.figures().mapBytes()).isEqualTo(MapSize.RESERVED_BYTES);
+                assertThat(backend.stats().mapBytes()).isEqualTo(MapSize.RESERVED_BYTES);
             }
         }
     }
@@ -149,7 +149,7 @@ class LmdbBackendTest extends BackendContractTest {
         // No processor has such a large address space.
         long more = 1L << 62;
         try (Backend backend = LmdbBackend.open(directory.resolve("part"), new MapSize(1 << 20, more), TABLES)) {
-            assertThat(backend.figures().mapBytes()).isBetween(1L << 30, more / 8);
+            assertThat(backend.stats().mapBytes()).isBetween(1L << 30, more / 8);
             try (WriteTxn txn = backend.write()) {
                 txn.put(FIRST, new byte[] {1}, new byte[1000]);
                 txn.commit();
@@ -194,7 +194,7 @@ class LmdbBackendTest extends BackendContractTest {
             txn.commit();
         }
         try (Backend backend = LmdbBackend.open(grown, 1 << 20, TABLES)) {
-            assertThat(backend.figures().mapBytes()).isGreaterThan(4 << 20);
+            assertThat(backend.stats().mapBytes()).isGreaterThan(4 << 20);
         }
     }
 

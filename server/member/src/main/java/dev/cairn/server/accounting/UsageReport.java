@@ -163,7 +163,7 @@ public final class UsageReport implements SpaceScan.Visitor {
         for (ByteString prefix : grouping.apply(key)) {
             PrefixUsage.Builder group = groups.get(prefix);
             if (group == null && groupsBytes < GROUPS_BYTES_MAX) {
-                group = PrefixUsage.newBuilder().setPrefix(KeyRange.owned(prefix));
+                group = PrefixUsage.newBuilder().setPrefix(KeyRange.copyOf(prefix));
                 groups.put(group.getPrefix(), group);
                 groupsBytes += prefix.size() + GROUP_OVERHEAD_BYTES;
             }

@@ -25,7 +25,7 @@ public enum EtcdError {
             Status.Code.RESOURCE_EXHAUSTED,
             "etcdserver: not enough memory for more leases or leased keys: they may use a third of the heap; "
                     + "revoke leases, or increase the heap size (-Xmx)"),
-    ANSWER_TOO_LARGE(
+    RESPONSE_TOO_LARGE(
             Status.Code.RESOURCE_EXHAUSTED,
             "etcdserver: not enough memory for the response: pending responses may use a quarter of the heap; "
                     + "request fewer keys at a time, or increase the heap size (-Xmx)"),
@@ -171,7 +171,7 @@ public enum EtcdError {
             case FUTURE_REVISION -> FUTURE_REVISION;
             case KEY_NOT_FOUND -> KEY_NOT_FOUND;
             case LEASE_NOT_FOUND -> LEASE_NOT_FOUND;
-            case ANSWER_TOO_LARGE -> ANSWER_TOO_LARGE;
+            case RESPONSE_TOO_LARGE -> RESPONSE_TOO_LARGE;
             case QUOTA_EXCEEDED -> throw new IllegalArgumentException("not an error of etcd", refusal);
         };
     }

@@ -210,15 +210,15 @@ public final class Applier {
             throws KvException, LeaseException, AuthException {
         boolean isRead = proposer != null && !proposer.isAbandoned();
         if (request.hasPut()) {
-            return isRead ? store.put(request.getPut()) : store.putUnread(request.getPut());
+            return isRead ? store.put(request.getPut()) : store.putWithoutResponse(request.getPut());
         }
         if (request.hasTxn()) {
-            return isRead ? requireFit(store.txn(request.getTxn(), KEPT_BYTES_MAX)) : store.txnUnread(request.getTxn());
+            return isRead ? requireFit(store.txn(request.getTxn(), KEPT_BYTES_MAX)) : store.txnWithoutResponse(request.getTxn());
         }
         if (request.hasDeleteRange()) {
             return isRead
                     ? requireFit(store.deleteRange(request.getDeleteRange(), KEPT_BYTES_MAX))
-                    : store.deleteRangeUnread(request.getDeleteRange());
+                    : store.deleteRangeWithoutResponse(request.getDeleteRange());
         }
         if (request.hasLeaseRevoke()) {
             return revoke(request.getLeaseRevoke());
@@ -267,7 +267,7 @@ public final class Applier {
      */
     private static MessageLite requireFit(@Nullable MessageLite answer) throws KvException {
         if (answer == null) {
-            throw new KvException(KvException.Reason.ANSWER_TOO_LARGE);
+            throw new KvException(KvException.Reason.RESPONSE_TOO_LARGE);
         }
         return answer;
     }

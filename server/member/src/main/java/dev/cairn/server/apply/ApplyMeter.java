@@ -2,7 +2,7 @@ package dev.cairn.server.apply;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.gotext.GoDuration;
-import dev.cairn.mvcc.DeferredAnswer;
+import dev.cairn.mvcc.DeferredResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.RequestKind;
@@ -78,6 +78,6 @@ public final class ApplyMeter {
         if (response == null) {
             return "";
         }
-        return "size:" + (response instanceof DeferredAnswer stored ? stored.bytes() : response.getSerializedSize());
+        return "size:" + (response instanceof DeferredResponse stored ? stored.bytes() : response.getSerializedSize());
     }
 }

@@ -149,7 +149,7 @@ final class AnswerMemory {
                     next.newCall(method, options.withStreamTracerFactory(counter))) {
                 @Override
                 public void start(Listener<A> listener, Metadata headers) {
-                    counter.refusal = () -> cancel(EtcdError.ANSWER_TOO_LARGE.message(), null);
+                    counter.refusal = () -> cancel(EtcdError.RESPONSE_TOO_LARGE.message(), null);
                     super.start(
                             new ForwardingClientCallListener.SimpleForwardingClientCallListener<>(listener) {
                                 @Override
@@ -164,7 +164,7 @@ final class AnswerMemory {
     }
 
     private static final Status TOO_LARGE =
-            Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.message());
+            Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.RESPONSE_TOO_LARGE.message());
 
     /** One call to a member, including its retries. */
     private static final class Counter extends ClientStreamTracer.Factory {

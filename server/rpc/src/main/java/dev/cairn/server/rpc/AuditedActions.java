@@ -138,7 +138,7 @@ final class AuditedActions {
                     keys.add(keys(
                             operation, bytes, end == null ? ByteString.EMPTY : (ByteString) message.getField(end)));
                 } else if (name.equals("prefix") || name.equals("name")) {
-                    keys.add(new AuditRecord.Keys(operation, KeyRange.ofPrefix(KeyRange.owned(bytes))));
+                    keys.add(new AuditRecord.Keys(operation, KeyRange.ofPrefix(KeyRange.copyOf(bytes))));
                 }
             } else if (value instanceof Message nested && NESTED.contains(name)) {
                 addFields(nested, operation, keys, subject);
@@ -186,7 +186,7 @@ final class AuditedActions {
     }
 
     private static AuditRecord.Keys keys(String operation, ByteString key, ByteString end) {
-        return new AuditRecord.Keys(operation, KeyRange.of(KeyRange.owned(key), KeyRange.owned(end)));
+        return new AuditRecord.Keys(operation, KeyRange.of(KeyRange.copyOf(key), KeyRange.copyOf(end)));
     }
 
     private static @Nullable Object outline(@Nullable Object response) {

@@ -64,7 +64,7 @@ final class Calls {
                     work.run();
                 } catch (OutOfMemoryError e) {
                     // The memory of this call has been released by now, and only its response depends on it.
-                    refuse(call, EtcdError.ANSWER_TOO_LARGE);
+                    refuse(call, EtcdError.RESPONSE_TOO_LARGE);
                 } catch (RuntimeException | Error e) {
                     call.onError(Status.INTERNAL
                             .withDescription(e.toString())

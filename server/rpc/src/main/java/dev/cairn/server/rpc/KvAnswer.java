@@ -3,7 +3,7 @@ package dev.cairn.server.rpc;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import dev.cairn.mvcc.DeferredAnswer;
+import dev.cairn.mvcc.DeferredResponse;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
@@ -20,8 +20,8 @@ import java.nio.ByteBuffer;
  *
  * @param header the encoded header with its tag and length; the field number is the same in both responses
  */
-record KvAnswer(byte[] header, DeferredAnswer rest) implements EncodedResponse {
-    static KvAnswer of(ResponseHeader header, DeferredAnswer rest) {
+record KvAnswer(byte[] header, DeferredResponse rest) implements EncodedResponse {
+    static KvAnswer of(ResponseHeader header, DeferredResponse rest) {
         byte[] encoded = new byte[CodedOutputStream.computeMessageSize(TxnResponse.HEADER_FIELD_NUMBER, header)];
         CodedOutputStream out = CodedOutputStream.newInstance(encoded);
         try {
@@ -70,7 +70,7 @@ record KvAnswer(byte[] header, DeferredAnswer rest) implements EncodedResponse {
 
     private static final class Stream extends EncodedStream {
         private final ByteBuffer header;
-        private final DeferredAnswer rest;
+        private final DeferredResponse rest;
 
         Stream(KvAnswer answer) {
             super(Math.toIntExact(answer.encodedSize()));

@@ -3,7 +3,7 @@ package dev.cairn.server.rpc;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
-import dev.cairn.mvcc.DeferredAnswer;
+import dev.cairn.mvcc.DeferredResponse;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.RangeResult;
@@ -289,7 +289,7 @@ public final class KvService {
 
     /** Adds the header to the store's response to a transaction or a deletion. */
     private Object withHeader(MessageLite answer) {
-        if (answer instanceof DeferredAnswer stored) {
+        if (answer instanceof DeferredResponse stored) {
             KvAnswer whole = KvAnswer.of(headers.header(stored.revision()), stored);
             if (!whole.fits()) {
                 whole.close();

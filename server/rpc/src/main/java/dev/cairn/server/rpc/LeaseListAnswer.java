@@ -3,8 +3,8 @@ package dev.cairn.server.rpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import dev.cairn.lease.Lessor;
-import dev.cairn.mvcc.AnswerMemory;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesResponse;
@@ -15,7 +15,7 @@ import java.io.InputStream;
 import java.util.AbstractList;
 
 /**
- * The response to {@code LeaseLeases}. It holds only the IDs, counted in {@link AnswerMemory}, and encodes them while
+ * The response to {@code LeaseLeases}. It holds only the IDs, counted in {@link ResponseMemory}, and encodes them while
  * they are sent. As generated objects, a million leases would take more than 100 MB for each caller.
  */
 final class LeaseListAnswer implements EncodedResponse {
@@ -34,20 +34,20 @@ final class LeaseListAnswer implements EncodedResponse {
 
     private final ByteString header;
     private final long[] ids;
-    private final AnswerMemory.Share memory;
+    private final ResponseMemory.Share memory;
 
-    private LeaseListAnswer(ResponseHeader header, long[] ids, AnswerMemory.Share memory) {
+    private LeaseListAnswer(ResponseHeader header, long[] ids, ResponseMemory.Share memory) {
         this.header = LeaseLeasesResponse.newBuilder().setHeader(header).build().toByteString();
         this.ids = ids;
         this.memory = memory;
     }
 
-    /** @throws KvException ANSWER_TOO_LARGE */
+    /** @throws KvException RESPONSE_TOO_LARGE */
     static LeaseListAnswer of(ResponseHeader header, Lessor lessor) throws KvException {
-        try (AnswerMemory.Share sorting = AnswerMemory.ofProcess().share()) {
+        try (ResponseMemory.Share sorting = ResponseMemory.ofProcess().share()) {
             sorting.take(SORTING_BYTES * lessor.size());
             long[] ids = lessor.leases();
-            AnswerMemory.Share memory = AnswerMemory.ofProcess().share();
+            ResponseMemory.Share memory = ResponseMemory.ofProcess().share();
             memory.take((long) Long.BYTES * ids.length);
             return new LeaseListAnswer(header, ids, memory);
         }

@@ -199,7 +199,7 @@ public final class LeaseService {
         try {
             Calls.answer(call, LeaseListAnswer.of(headers.current(), lessor));
         } catch (KvException e) {
-            Calls.refuse(call, EtcdError.ANSWER_TOO_LARGE);
+            Calls.refuse(call, EtcdError.RESPONSE_TOO_LARGE);
         }
     }
 

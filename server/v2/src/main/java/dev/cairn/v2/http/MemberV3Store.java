@@ -1,7 +1,7 @@
 package dev.cairn.v2.http;
 
-import dev.cairn.mvcc.AnswerMemory;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
@@ -37,7 +37,7 @@ public final class MemberV3Store implements V3Store {
     /** The maximum length of a response with more than one key. */
     private static final int PAGE_BYTES_MAX = 4 << 20;
 
-    private final AnswerMemory.Share held = AnswerMemory.ofProcess().share();
+    private final ResponseMemory.Share held = ResponseMemory.ofProcess().share();
     private final MemberCalls calls;
     private final MemberStatus status;
     private final Executor callbacks;
@@ -56,7 +56,7 @@ public final class MemberV3Store implements V3Store {
 
     @Override
     public CompletionStage<RangeResponse> range(RangeRequest request) {
-        AnswerMemory.Share memory = AnswerMemory.ofProcess().share();
+        ResponseMemory.Share memory = ResponseMemory.ofProcess().share();
         int bytesMax = request.getLimit() == 1 ? Integer.MAX_VALUE : PAGE_BYTES_MAX;
         MethodDescriptor<RangeRequest, Optional<RangeResponse>> method = KVGrpc.getRangeMethod().toBuilder(
                         KVGrpc.getRangeMethod().getRequestMarshaller(), new BoundedMarshaller(bytesMax, memory))
@@ -77,7 +77,7 @@ public final class MemberV3Store implements V3Store {
     }
 
     private static V3Failure tooLarge() {
-        return new V3Failure(V3Failure.Kind.TOO_LARGE, EtcdError.ANSWER_TOO_LARGE.message());
+        return new V3Failure(V3Failure.Kind.TOO_LARGE, EtcdError.RESPONSE_TOO_LARGE.message());
     }
 
     /**
@@ -85,7 +85,7 @@ public final class MemberV3Store implements V3Store {
      *
      * @param memory reserves the length of the response
      */
-    private record BoundedMarshaller(int bytesMax, AnswerMemory.Share memory)
+    private record BoundedMarshaller(int bytesMax, ResponseMemory.Share memory)
             implements MethodDescriptor.Marshaller<Optional<RangeResponse>> {
         @Override
         public Optional<RangeResponse> parse(InputStream encoded) {

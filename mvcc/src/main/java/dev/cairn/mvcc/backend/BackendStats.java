@@ -10,4 +10,4 @@ package dev.cairn.mvcc.backend;
  * @param readers the number of open read transactions
  * @param readersMax the maximum number of open read transactions; further ones wait
  */
-public record BackendFigures(long pageBytes, long pages, long pagesFree, long mapBytes, int readers, int readersMax) {}
+public record BackendStats(long pageBytes, long pages, long pagesFree, long mapBytes, int readers, int readersMax) {}

@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
  * Decides how much of one response is kept in memory, and creates the {@link DeferredRange}s that hold the rest.
  * Confined to the thread that evaluates the request.
  */
-final class AnswerRetention {
-    private static final AnswerMemory UNBOUNDED = new AnswerMemory(Long.MAX_VALUE);
+final class ResponseRetention {
+    private static final ResponseMemory UNBOUNDED = new ResponseMemory(Long.MAX_VALUE);
 
     /** Keeps the whole response, for callers that need it as objects. */
-    static final AnswerRetention NONE = new AnswerRetention(null, UNBOUNDED, Long.MAX_VALUE, false);
+    static final ResponseRetention NONE = new ResponseRetention(null, UNBOUNDED, Long.MAX_VALUE, false);
 
     /** For responses that no client reads. They contain no key-values. */
-    static final AnswerRetention UNREAD = new AnswerRetention(null, UNBOUNDED, 0, false);
+    static final ResponseRetention UNREAD = new ResponseRetention(null, UNBOUNDED, 0, false);
 
     private final @Nullable Factory factory;
-    private final AnswerMemory memory;
+    private final ResponseMemory memory;
     private final long keptBytesMax;
     private final boolean joinsKeys;
 
@@ -36,7 +36,7 @@ final class AnswerRetention {
 
     private boolean abandoned;
 
-    private AnswerRetention(@Nullable Factory factory, AnswerMemory memory, long keptBytesMax, boolean joinsKeys) {
+    private ResponseRetention(@Nullable Factory factory, ResponseMemory memory, long keptBytesMax, boolean joinsKeys) {
         this.factory = factory;
         this.memory = memory;
         this.keptBytesMax = keptBytesMax;
@@ -47,9 +47,9 @@ final class AnswerRetention {
     static final class Factory {
         private final StoreState state;
         private final CompactionPins pins;
-        private final AnswerMemory memory;
+        private final ResponseMemory memory;
 
-        Factory(StoreState state, CompactionPins pins, AnswerMemory memory) {
+        Factory(StoreState state, CompactionPins pins, ResponseMemory memory) {
             this.state = state;
             this.pins = pins;
             this.memory = memory;
@@ -60,20 +60,20 @@ final class AnswerRetention {
          * evaluation succeeds, the deferred ranges belong to the response; if it fails, they are closed.
          */
         <T> T range(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
-            return evaluate(new AnswerRetention(this, memory, keptBytesMax, true), evaluation);
+            return evaluate(new ResponseRetention(this, memory, keptBytesMax, true), evaluation);
         }
 
         /** As {@link #range}, for other requests. */
         <T> T other(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
-            return evaluate(new AnswerRetention(this, memory, keptBytesMax, false), evaluation);
+            return evaluate(new ResponseRetention(this, memory, keptBytesMax, false), evaluation);
         }
 
-        private static <T> T evaluate(AnswerRetention retention, Evaluation<T> evaluation) throws KvException {
+        private static <T> T evaluate(ResponseRetention retention, Evaluation<T> evaluation) throws KvException {
             boolean done = false;
             try {
-                T answer = evaluation.evaluate(retention);
+                T response = evaluation.evaluate(retention);
                 done = true;
-                return answer;
+                return response;
             } finally {
                 if (!done) {
                     retention.deferred.forEach(DeferredRange::close);
@@ -85,7 +85,7 @@ final class AnswerRetention {
     /** Evaluates a request into a response. */
     @FunctionalInterface
     interface Evaluation<T> {
-        T evaluate(AnswerRetention retention) throws KvException;
+        T evaluate(ResponseRetention retention) throws KvException;
     }
 
     /** Counts the bytes of a kept key-value. */
@@ -154,8 +154,8 @@ final class AnswerRetention {
     }
 
     /** The response; empty if it was abandoned. */
-    Optional<MessageLite> ifKept(MessageLite answer) {
-        return abandoned ? Optional.empty() : Optional.of(answer);
+    Optional<MessageLite> ifKept(MessageLite response) {
+        return abandoned ? Optional.empty() : Optional.of(response);
     }
 
     /**
@@ -178,7 +178,7 @@ final class AnswerRetention {
     }
 
     /** A share for memory that is needed only while the request is evaluated. The caller closes it. */
-    AnswerMemory.Share workspace() {
+    ResponseMemory.Share workspace() {
         return memory.share();
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
  * keeps.
  */
 @Timeout(60)
-class OwnedKeysTest {
+class CopiedKeysTest {
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk())
             .withFlush(Duration.ofHours(1).toNanos(), Integer.MAX_VALUE, Long.MAX_VALUE));
     private final ReferenceQueue<byte[]> collected = new ReferenceQueue<>();

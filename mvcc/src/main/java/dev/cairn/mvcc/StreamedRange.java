@@ -4,14 +4,14 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import java.util.List;
 
 /** A range that is read in pieces at one revision, with a new view for each piece. Confined to one thread at a time. */
-final class PinnedRange implements RangeReader {
+final class StreamedRange implements RangeReader {
     private final StoreState state;
     private final RangeQuery query;
     private final long main;
     private final long headerRevision;
     private final long limit;
     private final boolean countOnly;
-    private final AnswerRetention.Factory retentionFactory;
+    private final ResponseRetention.Factory retentionFactory;
     private final long keptBytesMax;
 
     // The part of the range that has not been read yet.
@@ -19,12 +19,12 @@ final class PinnedRange implements RangeReader {
     private boolean exhausted;
     private long returned;
 
-    PinnedRange(
+    StreamedRange(
             StoreState state,
             RangeRequest request,
             long main,
             long headerRevision,
-            AnswerRetention.Factory retentionFactory,
+            ResponseRetention.Factory retentionFactory,
             long keptBytesMax) {
         this.state = state;
         this.query = new RangeQuery(request);

@@ -10,24 +10,24 @@ import java.util.concurrent.atomic.AtomicLong;
  * response was sent or abandoned. A response that does not fit fails at once: waiting would hold a thread that smaller
  * responses need.
  */
-public final class AnswerMemory {
+public final class ResponseMemory {
     /** The limit is the maximum heap size divided by this number. */
     private static final int HEAP_PARTS = 4;
 
     /** Shared by the whole process, like the heap. */
-    private static final AnswerMemory OF_PROCESS =
-            new AnswerMemory(Runtime.getRuntime().maxMemory() / HEAP_PARTS);
+    private static final ResponseMemory OF_PROCESS =
+            new ResponseMemory(Runtime.getRuntime().maxMemory() / HEAP_PARTS);
 
     private final long bytesMax;
     private final AtomicLong taken = new AtomicLong();
 
     /** @param bytesMax the limit for all shares together */
-    public AnswerMemory(long bytesMax) {
+    public ResponseMemory(long bytesMax) {
         this.bytesMax = bytesMax;
     }
 
     /** The instance for all responses of this process. Its limit is a quarter of the heap. */
-    public static AnswerMemory ofProcess() {
+    public static ResponseMemory ofProcess() {
         return OF_PROCESS;
     }
 
@@ -54,13 +54,13 @@ public final class AnswerMemory {
         /**
          * Takes more bytes.
          *
-         * @throws KvException ANSWER_TOO_LARGE when they exceed the limit together with all other shares; bytes taken
+         * @throws KvException RESPONSE_TOO_LARGE when they exceed the limit together with all other shares; bytes taken
          *     before stay taken
          */
         public void take(long more) throws KvException {
             if (taken.addAndGet(more) > bytesMax) {
                 taken.addAndGet(-more);
-                throw new KvException(KvException.Reason.ANSWER_TOO_LARGE);
+                throw new KvException(KvException.Reason.RESPONSE_TOO_LARGE);
             }
             bytes += more;
         }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * Collects the key-values of one response. The first ones are kept in memory one by one; the rest go into a
  * {@link DeferredRange}. Confined to one thread.
  */
-final class AnswerList {
-    private final AnswerRetention retention;
+final class KeyValueCollector {
+    private final ResponseRetention retention;
     private final int field;
     private final long main;
     private final List<ByteString> kept = new ArrayList<>();
@@ -21,7 +21,7 @@ final class AnswerList {
      * @param field the number of the response field that holds the key-values
      * @param main the revision at which each of them is the newest version of its key
      */
-    AnswerList(AnswerRetention retention, int field, long main) {
+    KeyValueCollector(ResponseRetention retention, int field, long main) {
         this.retention = retention;
         this.field = field;
         this.main = main;

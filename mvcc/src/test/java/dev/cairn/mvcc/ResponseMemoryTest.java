@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 
-class AnswerMemoryTest {
+class ResponseMemoryTest {
     @Test
     void shouldRefuseBytesBeyondTheSharedLimit() throws KvException {
-        AnswerMemory memory = new AnswerMemory(100);
-        AnswerMemory.Share first = memory.share();
-        AnswerMemory.Share second = memory.share();
+        ResponseMemory memory = new ResponseMemory(100);
+        ResponseMemory.Share first = memory.share();
+        ResponseMemory.Share second = memory.share();
         first.take(60);
         second.take(40);
-        assertThatThrownBy(() -> second.take(1)).isInstanceOf(KvException.class).hasMessage("ANSWER_TOO_LARGE");
+        assertThatThrownBy(() -> second.take(1)).isInstanceOf(KvException.class).hasMessage("RESPONSE_TOO_LARGE");
         assertThat(memory.bytesTaken()).isEqualTo(100);
         first.close();
         first.close();

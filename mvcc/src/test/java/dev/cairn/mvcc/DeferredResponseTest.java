@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
  * the reading of its response.
  */
 @Timeout(120)
-class DeferredAnswerTest {
+class DeferredResponseTest {
     private static final long KEPT = 100;
 
     private final long seed = Seed.choose();
@@ -128,7 +128,7 @@ class DeferredAnswerTest {
         for (int i = random.nextInt(20); i > 0; i--) {
             PutRequest put = put();
             whole.put(put);
-            store.putUnread(put);
+            store.putWithoutResponse(put);
             applied();
         }
         if (random.nextInt(3) == 0) {
@@ -147,42 +147,42 @@ class DeferredAnswerTest {
         int stored = 0;
         for (int round = 0; round < 600; round++) {
             writeAndCompact();
-            MessageLite answer;
+            MessageLite response;
             MessageLite expected;
             switch (random.nextInt(3)) {
                 case 0 -> {
                     DeleteRangeRequest delete = delete();
                     expected = whole.deleteRange(delete);
-                    answer = store.deleteRange(delete, KEPT);
+                    response = store.deleteRange(delete, KEPT);
                     applied();
                 }
                 case 1 -> {
                     TxnRequest txn = txn(0, true);
                     expected = whole.readTxn(txn);
-                    answer = store.readTxn(txn, KEPT, MvccStore.UNSLICED);
+                    response = store.readTxn(txn, KEPT, MvccStore.UNSLICED);
                 }
                 default -> {
                     TxnRequest txn = txn(0, false);
                     expected = whole.txn(txn);
-                    answer = store.txn(txn, KEPT);
+                    response = store.txn(txn, KEPT);
                     applied();
                 }
             }
-            if (answer instanceof DeferredAnswer later) {
+            if (response instanceof DeferredResponse later) {
                 stored++;
                 writeAndCompact();
-                answer = withHeader(later);
+                response = withHeader(later);
             }
-            assertThat(answer).as("seed %d round %d", seed, round).isEqualTo(expected);
+            assertThat(response).as("seed %d round %d", seed, round).isEqualTo(expected);
         }
         assertThat(stored).as("seed %d", seed).isGreaterThan(100);
         assertThat(store.hashKv(0).hash()).isEqualTo(whole.hashKv(0).hash());
     }
 
-    private static MessageLite withHeader(DeferredAnswer answer) {
+    private static MessageLite withHeader(DeferredResponse response) {
         ResponseHeader header =
-                ResponseHeader.newBuilder().setRevision(answer.revision()).build();
-        MessageLite.Builder message = answer.toBuilder();
+                ResponseHeader.newBuilder().setRevision(response.revision()).build();
+        MessageLite.Builder message = response.toBuilder();
         return message instanceof TxnResponse.Builder txn
                 ? txn.setHeader(header).build()
                 : ((DeleteRangeResponse.Builder) message).setHeader(header).build();
@@ -193,10 +193,10 @@ class DeferredAnswerTest {
         for (int round = 0; round < 300; round++) {
             TxnRequest txn = txn(0, false);
             whole.txn(txn);
-            store.txnUnread(txn);
+            store.txnWithoutResponse(txn);
             applied();
             DeleteRangeRequest delete = delete();
-            assertThat(store.deleteRangeUnread(delete).getDeleted())
+            assertThat(store.deleteRangeWithoutResponse(delete).getDeleted())
                     .isEqualTo(whole.deleteRange(delete).getDeleted());
             applied();
         }
@@ -209,8 +209,8 @@ class DeferredAnswerTest {
             store.put(put());
             applied();
         }
-        AnswerMemory memory = new AnswerMemory(1000);
-        AnswerRetention.Factory factory = new AnswerRetention.Factory(store.state, new CompactionPins(0), memory);
+        ResponseMemory memory = new ResponseMemory(1000);
+        ResponseRetention.Factory factory = new ResponseRetention.Factory(store.state, new CompactionPins(0), memory);
         RangeRequest request = range().toBuilder()
                 .clearLimit()
                 .clearMinModRevision()
@@ -221,7 +221,7 @@ class DeferredAnswerTest {
             assertThatThrownBy(
                             () -> factory.range(KEPT, some -> new RangeQuery(request).evaluate(view, main, main, some)))
                     .isInstanceOf(KvException.class)
-                    .hasMessage("ANSWER_TOO_LARGE");
+                    .hasMessage("RESPONSE_TOO_LARGE");
         }
         assertThat(memory.bytesTaken()).isZero();
     }

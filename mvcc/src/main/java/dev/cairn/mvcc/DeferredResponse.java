@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * the response is written, so it can be written only once. It is written without its header; the caller adds that in
  * front. Used by one thread at a time. The caller closes it if it is not written.
  */
-public final class DeferredAnswer implements MessageLite, AutoCloseable {
+public final class DeferredResponse implements MessageLite, AutoCloseable {
     private static final int PIECE_BYTES = 16 << 10;
 
     /** The maximum length of a tag and a length. */
@@ -42,7 +42,7 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
     private int part;
     private int offset;
 
-    private DeferredAnswer(MessageLite outline, long revision, Composer composer) {
+    private DeferredResponse(MessageLite outline, long revision, Composer composer) {
         this.outline = outline;
         this.revision = revision;
         this.parts = composer.finish();
@@ -61,7 +61,7 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
         }
         Composer composer = new Composer(deferred);
         composer.add(response.toBuilder().clearHeader().build());
-        return new DeferredAnswer(response, response.getHeader().getRevision(), composer);
+        return new DeferredResponse(response, response.getHeader().getRevision(), composer);
     }
 
     /** As above, for a deletion. */
@@ -73,7 +73,7 @@ public final class DeferredAnswer implements MessageLite, AutoCloseable {
         Composer composer = new Composer(deferred);
         composer.add(response.toBuilder().clearHeader().build().toByteString());
         composer.add(previous);
-        return new DeferredAnswer(response, response.getHeader().getRevision(), composer);
+        return new DeferredResponse(response, response.getHeader().getRevision(), composer);
     }
 
     /**
