@@ -31,8 +31,7 @@ final class EtcdView {
         visit(txn, visitor, to -> {});
     }
 
-    private static void visit(
-            ReadTxn txn, BucketVisitor visitor, Consumer<BucketVisitor> revisions) {
+    private static void visit(ReadTxn txn, BucketVisitor visitor, Consumer<BucketVisitor> revisions) {
         TreeMap<String, Consumer<BucketVisitor>> buckets = new TreeMap<>();
         for (Table table : Table.values()) {
             buckets.put(table.bucket(), to -> visitTable(txn, table, to));

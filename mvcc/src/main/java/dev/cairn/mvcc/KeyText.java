@@ -67,7 +67,8 @@ public final class KeyText {
         for (int i = 0; i < start.size(); i++) {
             text &= start.byteAt(i) >= ' ' && start.byteAt(i) < 127;
         }
-        String printed = text ? "'" + start.toStringUtf8() + "'" : HexFormat.of().formatHex(start.toByteArray());
+        String printed =
+                text ? "'" + start.toStringUtf8() + "'" : HexFormat.of().formatHex(start.toByteArray());
         return "key " + printed + (start.size() < key.size() ? "... (" + key.size() + " bytes)" : "");
     }
 }

@@ -5,12 +5,8 @@ import com.google.protobuf.MessageLite;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.Retired;
-import dev.cairn.proto.cairnpb.BrowseRequest;
-import dev.cairn.proto.cairnpb.HistoryResponse;
-import dev.cairn.proto.cairnpb.KeysResponse;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaUsage;
-import dev.cairn.proto.cairnpb.SearchRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -21,6 +17,7 @@ import dev.cairn.proto.etcdserverpb.TxnResponse;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -279,41 +276,43 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     public TxnResponse readTxn(TxnRequest request) throws KvException {
         return atRevision(
                 0,
-                (view, main, current) ->
-                        TxnEvaluator.read(request, state, accounting, meter, leases, view, current, ResponseRetention.NONE));
+                (view, main, current) -> TxnEvaluator.read(
+                        request, state, accounting, meter, leases, view, current, ResponseRetention.NONE));
     }
 
     /**
      * As {@link #readTxn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
      *
      * @param endSlice see {@link #range(RangeRequest, long, Runnable)}
-     * @return a {@link TxnResponse}, or a {@link DeferredResponse} if there are more key-values than that
+     * @return the result of the assembler
      * @throws KvException also RESPONSE_TOO_LARGE
      */
-    public MessageLite readTxn(TxnRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
+    public MessageLite readTxn(
+            TxnRequest request, long keptBytesMax, Runnable endSlice, ResponseAssembler<TxnResponse> assembler)
+            throws KvException {
         return atRevision(
                 0,
                 (view, main, current) -> retentionFactory.other(
                         keptBytesMax,
-                        retention -> DeferredResponse.of(
+                        retention -> assembler.assemble(
                                 TxnEvaluator.read(
-                                        request, state, accounting, meter, leases, view.slicedBy(endSlice), current, retention),
+                                        request,
+                                        state,
+                                        accounting,
+                                        meter,
+                                        leases,
+                                        view.slicedBy(endSlice),
+                                        current,
+                                        retention),
                                 retention.owners())));
     }
 
-    /** One page of the keys and folders directly below a prefix. */
-    public KeysResponse browse(BrowseRequest request) throws KvException {
-        return atRevision(0, (view, main, current) -> new KeyExplorer(view, main).browse(request));
-    }
-
-    /** One page of the keys that contain a text. It may be empty although there are more. */
-    public KeysResponse search(SearchRequest request) throws KvException {
-        return atRevision(0, (view, main, current) -> new KeyExplorer(view, main).search(request));
-    }
-
-    /** The newest versions of a key, which may be deleted, without their values. */
-    public HistoryResponse versionsOf(ByteString key) throws KvException {
-        return atRevision(0, (view, main, current) -> new KeyExplorer(view, main).history(key, state.compacted()));
+    /**
+     * Runs a function on the keys at the current revision. It keeps a transaction of the backend open, so it must end
+     * within a fraction of a second, and must not use the store otherwise.
+     */
+    public <T> T readKeys(Function<KeyReader, T> function) throws KvException {
+        return atRevision(0, (view, main, current) -> function.apply(new KeyReader(view, main, state.compacted())));
     }
 
     /**
@@ -452,14 +451,16 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * As {@link #deleteRange(DeleteRangeRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in
      * memory.
      *
-     * @return a {@link DeleteRangeResponse}, or a {@link DeferredResponse} if there are more key-values than that; null
-     *     if the keys were deleted but there is not enough memory for the response
+     * @return the result of the assembler; null if the keys were deleted but there is not enough memory for the
+     *     response
      */
-    public @Nullable MessageLite deleteRange(DeleteRangeRequest request, long keptBytesMax) throws KvException {
+    public @Nullable MessageLite deleteRange(
+            DeleteRangeRequest request, long keptBytesMax, ResponseAssembler<DeleteRangeResponse> assembler)
+            throws KvException {
         return retentionFactory
                 .other(keptBytesMax, retention -> {
                     DeleteRangeResponse response = deleteRange(request, retention);
-                    return retention.ifKept(DeferredResponse.of(response, retention.owners()));
+                    return retention.ifKept(assembler.assemble(response, retention.owners()));
                 })
                 .orElse(null);
     }
@@ -496,14 +497,15 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /**
      * As {@link #txn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
      *
-     * @return a {@link TxnResponse}, or a {@link DeferredResponse} if there are more key-values than that; null if the
-     *     transaction was executed but there is not enough memory for the response
+     * @return the result of the assembler; null if the transaction was executed but there is not enough memory for the
+     *     response
      */
-    public @Nullable MessageLite txn(TxnRequest request, long keptBytesMax) throws KvException {
+    public @Nullable MessageLite txn(TxnRequest request, long keptBytesMax, ResponseAssembler<TxnResponse> assembler)
+            throws KvException {
         return retentionFactory
                 .other(keptBytesMax, retention -> {
                     TxnResponse response = txn(request, retention);
-                    return retention.ifKept(DeferredResponse.of(response, retention.owners()));
+                    return retention.ifKept(assembler.assemble(response, retention.owners()));
                 })
                 .orElse(null);
     }

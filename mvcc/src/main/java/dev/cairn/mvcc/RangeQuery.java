@@ -112,8 +112,8 @@ final class RangeQuery {
         }
     }
 
-    private static KeyValueCollector listOf(ReadView view, SortedKeys sorted, long limit, long main, ResponseRetention retention)
-            throws KvException {
+    private static KeyValueCollector listOf(
+            ReadView view, SortedKeys sorted, long limit, long main, ResponseRetention retention) throws KvException {
         List<SortedKeys.Key> keys = sorted.sorted();
         int size = limit == 0 ? keys.size() : (int) Math.min(keys.size(), limit);
         KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
@@ -133,7 +133,8 @@ final class RangeQuery {
     /**
      * The next key-values in key order, at most {@code keysMax}. If there is a sort target, the piece is sorted by it.
      */
-    RangeResult piece(ReadView view, RangeCursor cursor, long keysMax, long main, long shown, ResponseRetention retention)
+    RangeResult piece(
+            ReadView view, RangeCursor cursor, long keysMax, long main, long shown, ResponseRetention retention)
             throws KvException {
         if (target == SortTarget.KEY) {
             return inKeyOrder(cursor, keysMax, main, shown, retention);

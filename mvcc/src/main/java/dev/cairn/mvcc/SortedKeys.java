@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * {@value #PREFIX_BYTES} bytes of a value are kept; if these are equal, the stored values are compared.
  */
 final class SortedKeys {
-    static final int PREFIX_BYTES = 64;
+    private static final int PREFIX_BYTES = 64;
 
     /** Estimated memory overhead of a key besides its bytes: the record, its revisions and the list slot. */
     private static final int KEY_OVERHEAD_BYTES = 160;

@@ -28,8 +28,8 @@ public final class StoreInspection {
     private static final long INDEX_BYTES_MAX = 16 << 20;
 
     /** The number of bytes of a key that messages show. */
-
     private final Backend backend;
+
     private final RevisionReader revisions;
     private final Listener listener;
     private long problems;
@@ -203,7 +203,8 @@ public final class StoreInspection {
                 && keyValue.lease() == state.lease()
                 && (state.keyValueBytes() == 0 || state.keyValueBytes() == RevisionRecord.keyValueBytes(record));
         if (!same) {
-            problem(place + ": does not match the record in table rev, which belongs to " + KeyText.describe(keyValue.key()));
+            problem(place + ": does not match the record in table rev, which belongs to "
+                    + KeyText.describe(keyValue.key()));
         }
     }
 

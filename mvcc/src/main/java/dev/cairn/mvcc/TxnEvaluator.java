@@ -78,7 +78,8 @@ final class TxnEvaluator {
             WriteScope scope,
             ResponseRetention retention)
             throws KvException {
-        return new TxnEvaluator(state, accounting, meter, leases, null, state.current(), scope, retention).evaluate(request);
+        return new TxnEvaluator(state, accounting, meter, leases, null, state.current(), scope, retention)
+                .evaluate(request);
     }
 
     /** Evaluates compares and ranges at the given revision. */

@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.backend.MemoryBackend;
-import dev.cairn.proto.cairnpb.BrowseRequest;
-import dev.cairn.proto.cairnpb.KeyEntry;
-import dev.cairn.proto.cairnpb.KeyVersion;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
@@ -16,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -28,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Goal: quotas, space scans, folders and histories agree with a plain map. Method: seeded transactions on few keys,
+ * Goal: quotas, space scans, listed keys and histories agree with a plain map. Method: seeded transactions on few keys,
  * with flushes, compactions and restarts in between.
  */
 @Timeout(120)
@@ -70,7 +68,7 @@ class PrefixAccountingTest {
             store.flusher().doWork(TimeUnit.MILLISECONDS.toNanos(5L * index));
             checkQuotas();
             checkHistory(key(1));
-            checkFolder(key(0));
+            checkKeys(key(0));
             if (index % 50 == 0) {
                 checkSpace(key(0));
             }
@@ -213,28 +211,23 @@ class PrefixAccountingTest {
                 expected.addFirst(change.revision());
             }
         }
-        assertThat(store.versionsOf(key).getVersionsList())
+        assertThat(store.<List<KeyReader.VersionSummary>>readKeys(reader -> reader.versions(key, Integer.MAX_VALUE)))
                 .as("seed %s", seed)
-                .extracting(KeyVersion::getRevision)
+                .extracting(KeyReader.VersionSummary::revision)
                 .containsExactlyElementsOf(expected);
     }
 
-    private void checkFolder(ByteString prefix) throws KvException {
-        List<ByteString> expected = under(live, prefix).keySet().stream()
-                .map(key -> {
-                    int slash = KeyText.raw(key).indexOf('/', prefix.size());
-                    return slash < 0 ? key : key.substring(0, slash + 1);
-                })
-                .distinct()
-                .toList();
-        assertThat(store.browse(BrowseRequest.newBuilder()
-                                .setPrefix(prefix)
-                                .setSeparator(ByteString.copyFromUtf8("/"))
-                                .build())
-                        .getEntriesList())
-                .as("seed %s", seed)
-                .extracting(KeyEntry::getKey)
-                .isEqualTo(expected);
+    private void checkKeys(ByteString prefix) throws KvException {
+        Map<ByteString, Integer> found = store.readKeys(reader -> {
+            Map<ByteString, Integer> valueBytes = new LinkedHashMap<>();
+            try (KeyReader.Cursor cursor = reader.keys(KeyRange.ofPrefix(prefix))) {
+                while (cursor.next()) {
+                    valueBytes.put(cursor.key(), cursor.valueBytes());
+                }
+            }
+            return valueBytes;
+        });
+        assertThat(found).as("seed %s", seed).containsExactlyEntriesOf(under(live, prefix));
     }
 
     private void checkSpace(ByteString prefix) throws KvException {

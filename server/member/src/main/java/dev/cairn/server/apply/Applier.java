@@ -27,6 +27,7 @@ import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.server.api.Completion;
+import dev.cairn.server.api.DeferredResponse;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.QuotaEntry;
 import dev.cairn.server.membership.ConfStateFormat;
@@ -213,11 +214,13 @@ public final class Applier {
             return isRead ? store.put(request.getPut()) : store.putWithoutResponse(request.getPut());
         }
         if (request.hasTxn()) {
-            return isRead ? requireFit(store.txn(request.getTxn(), KEPT_BYTES_MAX)) : store.txnWithoutResponse(request.getTxn());
+            return isRead
+                    ? requireFit(store.txn(request.getTxn(), KEPT_BYTES_MAX, DeferredResponse::of))
+                    : store.txnWithoutResponse(request.getTxn());
         }
         if (request.hasDeleteRange()) {
             return isRead
-                    ? requireFit(store.deleteRange(request.getDeleteRange(), KEPT_BYTES_MAX))
+                    ? requireFit(store.deleteRange(request.getDeleteRange(), KEPT_BYTES_MAX, DeferredResponse::of))
                     : store.deleteRangeWithoutResponse(request.getDeleteRange());
         }
         if (request.hasLeaseRevoke()) {

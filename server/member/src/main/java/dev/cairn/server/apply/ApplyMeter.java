@@ -2,8 +2,8 @@ package dev.cairn.server.apply;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.gotext.GoDuration;
-import dev.cairn.mvcc.DeferredResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.server.api.DeferredResponse;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.RequestKind;
 import dev.cairn.server.api.RequestText;

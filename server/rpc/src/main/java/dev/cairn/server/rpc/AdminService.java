@@ -29,6 +29,7 @@ import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.proto.cairnpb.UsageResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.server.access.Access;
+import dev.cairn.server.accounting.KeyExplorer;
 import dev.cairn.server.accounting.Timeline;
 import dev.cairn.server.accounting.UsageReport;
 import dev.cairn.server.api.Completion;
@@ -97,14 +98,22 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     @Override
     public void browse(BrowseRequest request, StreamObserver<KeysResponse> call) {
         if (fits(request.getSeparator(), TEXT_BYTES_MAX, call)) {
-            read(Operation.BROWSE, KeyRange.ofPrefix(request.getPrefix()), () -> store.browse(request), call);
+            read(
+                    Operation.BROWSE,
+                    KeyRange.ofPrefix(request.getPrefix()),
+                    () -> KeyExplorer.browse(store, request),
+                    call);
         }
     }
 
     @Override
     public void search(SearchRequest request, StreamObserver<KeysResponse> call) {
         if (fits(request.getText(), TEXT_BYTES_MAX, call)) {
-            read(Operation.SEARCH, KeyRange.ofPrefix(request.getPrefix()), () -> store.search(request), call);
+            read(
+                    Operation.SEARCH,
+                    KeyRange.ofPrefix(request.getPrefix()),
+                    () -> KeyExplorer.search(store, request),
+                    call);
         }
     }
 
@@ -117,7 +126,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         read(
                 Operation.HISTORY,
                 KeyRange.single(request.getKey()),
-                () -> store.versionsOf(request.getKey()),
+                () -> KeyExplorer.history(store, request.getKey()),
                 call,
                 history -> {
                     ReportRequest.Builder wanted = ReportRequest.newBuilder();

@@ -3,7 +3,6 @@ package dev.cairn.server.rpc;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
-import dev.cairn.mvcc.DeferredResponse;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.RangeResult;
@@ -20,6 +19,7 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.server.access.Access;
 import dev.cairn.server.api.Completion;
+import dev.cairn.server.api.DeferredResponse;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.QuotaEntry;
@@ -233,7 +233,10 @@ public final class KvService {
             Caller caller = Caller.current();
             Read read = (who, endSlice) -> {
                 try {
-                    answer(call, who, withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice)));
+                    answer(
+                            call,
+                            who,
+                            withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice, DeferredResponse::of)));
                 } catch (KvException e) {
                     Calls.refuse(call, EtcdError.of(e));
                 } catch (StatusRuntimeException e) {

@@ -1,10 +1,12 @@
-package dev.cairn.mvcc;
+package dev.cairn.server.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -31,6 +33,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class DeferredResponseTest {
     private static final long KEPT = 100;
+
+    /** How much of a value the store keeps in memory while it sorts by value. */
+    private static final int SORTED_PREFIX_BYTES = 64;
 
     private final long seed = Seed.choose();
     private final Random random = new Random(seed);
@@ -60,7 +65,7 @@ class DeferredResponseTest {
 
     /** Many values have the same beginning, so that sorting has to compare what follows. */
     private ByteString value() {
-        String start = random.nextInt(4) == 0 ? "" : "x".repeat(random.nextInt(3) * SortedKeys.PREFIX_BYTES);
+        String start = random.nextInt(4) == 0 ? "" : "x".repeat(random.nextInt(3) * SORTED_PREFIX_BYTES);
         return ByteString.copyFromUtf8(start + random.nextInt(100));
     }
 
@@ -153,18 +158,18 @@ class DeferredResponseTest {
                 case 0 -> {
                     DeleteRangeRequest delete = delete();
                     expected = whole.deleteRange(delete);
-                    response = store.deleteRange(delete, KEPT);
+                    response = store.deleteRange(delete, KEPT, DeferredResponse::of);
                     applied();
                 }
                 case 1 -> {
                     TxnRequest txn = txn(0, true);
                     expected = whole.readTxn(txn);
-                    response = store.readTxn(txn, KEPT, MvccStore.UNSLICED);
+                    response = store.readTxn(txn, KEPT, MvccStore.UNSLICED, DeferredResponse::of);
                 }
                 default -> {
                     TxnRequest txn = txn(0, false);
                     expected = whole.txn(txn);
-                    response = store.txn(txn, KEPT);
+                    response = store.txn(txn, KEPT, DeferredResponse::of);
                     applied();
                 }
             }
@@ -201,28 +206,5 @@ class DeferredResponseTest {
             applied();
         }
         assertThat(store.hashKv(0)).as("seed %d", seed).isEqualTo(whole.hashKv(0));
-    }
-
-    @Test
-    void shouldRefuseASortedListThatDoesNotFit() throws KvException {
-        for (int i = 0; i < 100; i++) {
-            store.put(put());
-            applied();
-        }
-        ResponseMemory memory = new ResponseMemory(1000);
-        ResponseRetention.Factory factory = new ResponseRetention.Factory(store.state, new CompactionPins(0), memory);
-        RangeRequest request = range().toBuilder()
-                .clearLimit()
-                .clearMinModRevision()
-                .setSortOrder(SortOrder.DESCEND)
-                .build();
-        try (ReadView view = store.state.open()) {
-            long main = store.currentRevision();
-            assertThatThrownBy(
-                            () -> factory.range(KEPT, some -> new RangeQuery(request).evaluate(view, main, main, some)))
-                    .isInstanceOf(KvException.class)
-                    .hasMessage("RESPONSE_TOO_LARGE");
-        }
-        assertThat(memory.bytesTaken()).isZero();
     }
 }

@@ -1,4 +1,4 @@
-package dev.cairn.mvcc;
+package dev.cairn.server.api;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
@@ -7,6 +7,8 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import dev.cairn.mvcc.DeferredRange;
+import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.ResponseOp;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
@@ -55,7 +57,7 @@ public final class DeferredResponse implements MessageLite, AutoCloseable {
      * @param deferred the lists, by the identity of the messages that they belong to; each is written at the end of its
      *     message
      */
-    static MessageLite of(TxnResponse response, Map<MessageLite, DeferredRange> deferred) {
+    public static MessageLite of(TxnResponse response, Map<MessageLite, DeferredRange> deferred) {
         if (deferred.isEmpty()) {
             return response;
         }
@@ -65,7 +67,7 @@ public final class DeferredResponse implements MessageLite, AutoCloseable {
     }
 
     /** As above, for a deletion. */
-    static MessageLite of(DeleteRangeResponse response, Map<MessageLite, DeferredRange> deferred) {
+    public static MessageLite of(DeleteRangeResponse response, Map<MessageLite, DeferredRange> deferred) {
         DeferredRange previous = deferred.get(response);
         if (previous == null) {
             return response;
@@ -137,9 +139,14 @@ public final class DeferredResponse implements MessageLite, AutoCloseable {
 
         private void add(int field, Composer message) {
             byte[] prefix = new byte[PREFIX_BYTES_MAX];
-            int end = Varint.put(prefix, 0, (long) field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
-            end = Varint.put(prefix, end, message.bytes);
-            add(ByteString.copyFrom(prefix, 0, end));
+            CodedOutputStream out = CodedOutputStream.newInstance(prefix);
+            try {
+                out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+                out.writeUInt64NoTag(message.bytes);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            add(ByteString.copyFrom(prefix, 0, out.getTotalBytesWritten()));
             for (Part part : message.finish()) {
                 add(part.bytes());
                 if (part.deferred() != null) {
