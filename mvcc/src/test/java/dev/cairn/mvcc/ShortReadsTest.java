@@ -82,7 +82,8 @@ class ShortReadsTest {
                         .addSuccess(RequestOp.newBuilder().setRequestRange(sorted))
                         .build(),
                 1 << 20,
-                slices::incrementAndGet);
+                slices::incrementAndGet,
+                (response, deferred) -> response);
         assertThat(slices).hasValue(6);
     }
 }
