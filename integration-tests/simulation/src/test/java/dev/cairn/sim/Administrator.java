@@ -59,6 +59,9 @@ final class Administrator {
     /** The cluster has confirmed that authentication is enabled, and no request to disable it has been sent. */
     private boolean checking;
 
+    /** A request to disable authentication has got no response. It may still be applied, after any later request. */
+    private boolean disableUnknown;
+
     private int enabled;
     private int refusals;
     private int lifted;
@@ -131,7 +134,10 @@ final class Administrator {
         checking = false;
         InternalRaftRequest.Builder off =
                 InternalRaftRequest.newBuilder().setAuthDisable(AuthDisableRequest.getDefaultInstance());
-        propose(off, ROOT, done -> enable(0));
+        propose(off, ROOT, done -> {
+            disableUnknown |= !done;
+            enable(0);
+        });
     }
 
     /**
@@ -146,7 +152,7 @@ final class Administrator {
             InternalRaftRequest.Builder request = InternalRaftRequest.newBuilder()
                     .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("nothing")));
             propose(request, STRANGER, done -> {
-                if (done && checking && visited == enabled) {
+                if (done && checking && !disableUnknown && visited == enabled) {
                     throw new AssertionError("access: a stranger was served while users were checked");
                 }
                 refusals += done ? 0 : 1;
