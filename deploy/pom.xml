@@ -30,6 +30,30 @@
   <build>
     <plugins>
       <plugin>
+        <!--
+          Each build writes the distribution to new files. So running servers keep the jar that they have open, no file
+          or class cache of an earlier build remains, and bin/etcd can take the directory's time for that of the build.
+        -->
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>previous-distribution</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/dist</directory>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-assembly-plugin</artifactId>
         <executions>
           <execution>

@@ -3,14 +3,18 @@ package dev.cairn.it.deploy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -20,11 +24,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 
 /**
  * Goal: {@code bin/etcd} starts the server like etcd is started, with a suitable Java version and a class cache that
- * other users cannot modify. Method: the behaviour of the JVM is tested with a real one, the decisions of the script
- * with a fake one that prints its arguments.
+ * other users cannot modify, and does not run an outdated build in silence. Method: the behaviour of the JVM is tested
+ * with a real one, the decisions of the script with a fake one that prints its arguments.
  */
 @EnabledOnOs(OS.LINUX)
 @Timeout(180)
@@ -46,6 +52,30 @@ class StartScriptTest {
             [ -z "${answer:-}" ] || exit "$answer"
             printf '%s\\n' "$0" "$@"
             """;
+
+    private static final String JAR = "deploy/target/dist/cairn-1/lib/cairn.jar";
+
+    /** Files of a fake checkout that the jar is built from. */
+    private static final List<String> SOURCES = List.of(
+            "pom.xml",
+            "deploy/pom.xml",
+            "deploy/src/assembly/program.xml",
+            "raft/pom.xml",
+            "raft/src/main/java/Node.java",
+            "server/console/pom.xml",
+            "server/console/src/main/resources/page.js");
+
+    private static final List<String> OTHER_FILES = List.of(
+            "README.md",
+            "docs/flags.md",
+            "default.etcd/member/wal/0.wal",
+            "raft/src/test/java/NodeTest.java",
+            "raft/target/classes/Node.class",
+            "bench/pom.xml",
+            "embedded/core/pom.xml",
+            "integration-tests/pom.xml",
+            "support/testing/pom.xml",
+            "support/testing/src/main/java/Ports.java");
 
     @TempDir
     Path directory;
@@ -139,6 +169,71 @@ class StartScriptTest {
                                 Programs.repository().resolve("bin/etcd").toString(),
                                 "--version")
                         .success());
+    }
+
+    /** A checkout whose build is younger than all its files. It has no {@code mvnw}, so a build would fail. */
+    private Path builtCheckout() throws IOException {
+        Path checkout = directory.resolve("a checkout");
+        for (String file : Stream.of(SOURCES, OTHER_FILES, List.of(JAR))
+                .flatMap(List::stream)
+                .toList()) {
+            Files.createDirectories(checkout.resolve(file).getParent());
+            Files.writeString(checkout.resolve(file), "");
+        }
+        Files.createDirectory(checkout.resolve("bin"));
+        Files.copy(Programs.repository().resolve("bin/etcd"), checkout.resolve("bin/etcd"));
+        try (Stream<Path> files = Files.walk(checkout)) {
+            for (Path file : files.toList()) {
+                Files.setLastModifiedTime(file, FileTime.from(Instant.parse("2020-01-01T00:00:00Z")));
+            }
+        }
+        // As in a real build, the jar has a fixed time that is older than the sources.
+        Files.setLastModifiedTime(checkout.resolve(JAR), FileTime.fromMillis(0));
+        Files.setLastModifiedTime(
+                checkout.resolve("deploy/target/dist"), FileTime.from(Instant.parse("2020-01-02T00:00:00Z")));
+        return checkout;
+    }
+
+    /** Starts the checkout's jar and returns what the script wrote to standard error. */
+    private String warningsOf(Path checkout) throws IOException {
+        Command.Result result = start(
+                Map.of("CAIRN_JAVA_HOME", java("java", "25.0.1").toString(), "CAIRN_CACHE", "off"),
+                checkout.resolve("bin/etcd").toString());
+        assertThat(result.success()).contains(JAR);
+        return result.err();
+    }
+
+    @ParameterizedTest
+    @FieldSource("SOURCES")
+    void shouldWarnInJsonWhenASourceIsNewerThanTheBuild(String source) throws Exception {
+        Path checkout = builtCheckout();
+        assertThat(warningsOf(checkout)).isEmpty();
+        Files.writeString(checkout.resolve(source), "edited");
+        String warning = warningsOf(checkout);
+        assertThat(warning).hasLineCount(1);
+        JsonObject line = JsonParser.parseString(warning).getAsJsonObject();
+        assertThat(line.get("level").getAsString()).isEqualTo("warn");
+        assertThat(Instant.parse(line.get("ts").getAsString())).isBeforeOrEqualTo(Instant.now());
+        assertThat(line.get("msg").getAsString()).contains("newer than this build", "./mvnw");
+    }
+
+    @Test
+    void shouldWarnOfADeletedSourceUntilTheNextBuild() throws Exception {
+        Path checkout = builtCheckout();
+        Files.delete(checkout.resolve("raft/src/main/java/Node.java"));
+        assertThat(warningsOf(checkout)).contains("newer than this build");
+        Files.setLastModifiedTime(checkout.resolve("deploy/target/dist"), FileTime.from(Instant.now()));
+        assertThat(warningsOf(checkout)).isEmpty();
+    }
+
+    @Test
+    void shouldNotWarnOfFilesThatAreNotPartOfTheServer() throws Exception {
+        Path checkout = builtCheckout();
+        for (String file : OTHER_FILES) {
+            Files.delete(checkout.resolve(file));
+            Files.writeString(checkout.resolve(file), "edited");
+        }
+        assertThat(warningsOf(checkout)).isEmpty();
     }
 
     @Test
