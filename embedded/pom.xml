@@ -18,6 +18,7 @@
     <module>core</module>
     <module>junit5</module>
     <module>micrometer</module>
+    <module>api-baseline</module>
   </modules>
 
   <dependencies>
