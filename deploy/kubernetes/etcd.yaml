@@ -147,7 +147,7 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/etcd
-            # LMDB's and the network's native parts are unpacked here at start.
+            # For flight recordings and jcmd.
             - name: tmp
               mountPath: /tmp
       volumes:
