@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
+import dev.cairn.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -61,10 +62,7 @@ class KeyIntervalsTest {
         universe.addAll(keys);
         // The end of a range may be one of these keys followed by a zero byte.
         keys.forEach(key -> universe.add(key.concat(ByteString.copyFrom(new byte[1]))));
-        long base = System.nanoTime();
-        for (int run = 0; run < 3000; run++) {
-            long seed = base + run;
-            Random random = new Random(seed);
+        Seed.forEach(3000, random -> {
             List<KeyRange> ranges = new ArrayList<>();
             int count = random.nextInt(6);
             for (int i = 0; i < count; i++) {
@@ -87,10 +85,8 @@ class KeyIntervalsTest {
             if (some && asked.end() == null) {
                 expected &= ranges.stream().anyMatch(range -> range.end() == null);
             }
-            assertThat(set.covers(asked))
-                    .as("seed %d: %s in %s", seed, asked, ranges)
-                    .isEqualTo(expected);
-        }
+            assertThat(set.covers(asked)).as("%s in %s", asked, ranges).isEqualTo(expected);
+        });
     }
 
     private static KeyRange random(Random random, List<ByteString> keys) {

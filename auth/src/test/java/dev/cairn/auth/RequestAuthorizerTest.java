@@ -29,6 +29,7 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -483,11 +484,8 @@ class RequestAuthorizerTest {
      * request trees over keys of one letter, compared with a model that collects each key that a tree reads and writes.
      */
     @Test
-    void shouldAgreeWithModelThatChecksEachKey() throws AuthException {
-        long base = System.nanoTime();
-        for (int run = 0; run < 200; run++) {
-            long seed = base + run;
-            Random random = new Random(seed);
+    void shouldAgreeWithModelThatChecksEachKey() {
+        Seed.forEach(200, random -> {
             AuthStore store = new AuthStore(new MemoryTables(), ByteString::copyFromUtf8, UserTokens.STATELESS);
             boolean[] read = new boolean[CELLS];
             boolean[] write = new boolean[CELLS];
@@ -555,10 +553,10 @@ class RequestAuthorizerTest {
                         .setTxn(txn)
                         .build();
                 assertThat(authorizer.onApply(store.snapshot(), entry))
-                        .as("seed %d: %s", seed, txn)
+                        .as("%s", txn)
                         .isEqualTo(expected);
             }
-        }
+        });
     }
 
     private final class Model {

@@ -2,11 +2,11 @@ package dev.cairn.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.testing.Seed;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,10 +61,7 @@ class ExpiryWheelTest {
      */
     @Test
     void shouldAgreeWithMapOfTicks() {
-        long base = System.nanoTime();
-        for (int run = 0; run < 200; run++) {
-            long seed = base + run;
-            Random random = new Random(seed);
+        Seed.forEach(200, random -> {
             long now = random.nextInt(4) == 0 ? 0 : random.nextLong(1L << random.nextInt(1, 30));
             ExpiryWheel wheel = new ExpiryWheel(now << SHIFT);
             Map<Lease, Long> model = new HashMap<>();
@@ -95,12 +92,12 @@ class ExpiryWheelTest {
                             }
                         }
                         assertThat(drainAll(wheel, now, model))
-                                .as("seed %d step %d", seed, step)
+                                .as("step %d", step)
                                 .containsExactlyInAnyOrderElementsOf(due);
                     }
                 }
             }
-        }
+        });
     }
 
     /** Polls until no lease is due. Files leases that are returned early again under their due tick. */

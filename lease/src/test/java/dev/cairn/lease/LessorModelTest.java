@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.MemoryTables;
+import dev.cairn.testing.Seed;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -41,16 +42,8 @@ class LessorModelTest {
     private long now;
 
     @Test
-    void shouldAgreeWithNaiveLessor() throws LeaseException {
-        long base = System.nanoTime();
-        for (int run = 0; run < 15; run++) {
-            long seed = base + run;
-            try {
-                run(new Random(seed));
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed, e);
-            }
-        }
+    void shouldAgreeWithNaiveLessor() {
+        Seed.forEach(15, this::run);
     }
 
     private void run(Random random) throws LeaseException {

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.MemoryTables;
+import dev.cairn.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -21,6 +21,9 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class LessorThreadsTest {
+    private static final int SCANS = 500_000;
+    private static final int RENEWALS = 50_000;
+
     /**
      * Goal: a lease lives for its TTL after each answered renewal, and a lease that is not renewed is offered, however
      * the threads interleave. Method: renewing threads run against the expiry duty, grants, revocations and promotions.
@@ -29,6 +32,7 @@ class LessorThreadsTest {
      */
     @Test
     void shouldNotOfferLeaseWithinTtlOfAnsweredRenewal() throws Exception {
+        long seed = Seed.choose();
         int leases = 64;
         long ttl = 4;
         AtomicLong clock = new AtomicLong(Long.MAX_VALUE - SECONDS.toNanos(100));
@@ -66,7 +70,7 @@ class LessorThreadsTest {
                 // Each thread renews its own leases: a late renewal with an old time would undo a newer one.
                 int odd = t;
                 running.add(threads.submit(() -> {
-                    ThreadLocalRandom random = ThreadLocalRandom.current();
+                    Random random = new Random(seed + odd);
                     while (!stop.get()) {
                         int id = 2 * random.nextInt(1, leases / 2 + 1) - odd;
                         long now = clock.get();
@@ -80,7 +84,7 @@ class LessorThreadsTest {
                 }));
             }
             running.add(threads.submit(() -> {
-                Random random = new Random(1);
+                Random random = new Random(seed + 2);
                 long round = 0;
                 while (!stop.get()) {
                     long id = random.nextLong(leases + 1, leases + 40);
@@ -95,10 +99,14 @@ class LessorThreadsTest {
                 }
                 return null;
             }));
-            long deadline = System.nanoTime() + SECONDS.toNanos(3);
-            while (System.nanoTime() < deadline) {
+            Random promotions = new Random(seed + 3);
+            // Until all threads have done enough, however they are scheduled. A thread that ends has failed.
+            for (long scan = 0;
+                    (scan < SCANS || renewed.get() < RENEWALS)
+                            && running.stream().noneMatch(Future::isDone);
+                    scan++) {
                 lessor.doWork(clock.addAndGet(MILLISECONDS.toNanos(50)));
-                if (ThreadLocalRandom.current().nextInt(200) == 0) {
+                if (promotions.nextInt(200) == 0) {
                     // Makes expired leases valid again.
                     lessor.promote(clock.get(), SECONDS.toNanos(1));
                 }
@@ -107,8 +115,7 @@ class LessorThreadsTest {
             for (Future<?> each : running) {
                 each.get(10, SECONDS);
             }
-            assertThat(broken).isEmpty();
-            assertThat(renewed.get()).isPositive();
+            assertThat(broken).as(Seed.replay(seed)).isEmpty();
             // No lease is renewed from here on, so all expire.
             lessor.promote(clock.get(), 0);
             long before = offered.get();

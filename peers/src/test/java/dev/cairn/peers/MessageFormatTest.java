@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import dev.cairn.testing.Seed;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
@@ -58,13 +59,13 @@ class MessageFormatTest {
 
     @Test
     void shouldAgreeWithGeneratedCode() throws InvalidProtocolBufferException, MalformedMessageException {
-        long seed = new Random().nextLong();
+        long seed = Seed.choose();
         Random random = new Random(seed);
         RandomMessages messages = new RandomMessages(random);
         for (int i = 0; i < CASES; i++) {
             Message message = messages.next();
             byte[] bytes = encode(message);
-            String what = "seed " + seed + ", case " + i;
+            String what = Seed.replay(seed) + ", case " + i;
 
             dev.cairn.proto.raftpb.Message generated = dev.cairn.proto.raftpb.Message.parseFrom(bytes);
             assertThat(generated.getUnknownFields().asMap()).as(what).isEmpty();
@@ -124,7 +125,7 @@ class MessageFormatTest {
 
     @Test
     void shouldSurviveAnyBytes() {
-        long seed = new Random().nextLong();
+        long seed = Seed.choose();
         Random random = new Random(seed);
         RandomMessages messages = new RandomMessages(random);
         int refused = 0;
@@ -144,7 +145,9 @@ class MessageFormatTest {
                 refused++;
             } catch (RuntimeException e) {
                 throw new AssertionError(
-                        "seed " + seed + ", case " + i + ": " + HexFormat.of().formatHex(bytes), e);
+                        Seed.replay(seed) + ", case " + i + ": "
+                                + HexFormat.of().formatHex(bytes),
+                        e);
             }
         }
         assertThat(refused).isPositive();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.cairn.testing.Ports;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
@@ -167,10 +168,8 @@ class PeerClientTest {
     }
 
     @Test
-    void shouldFailWhenNothingListensOrTheUrlIsInvalid() throws Exception {
-        ServerSocket gone = listen();
-        gone.close();
-        assertThat(client.get(url(gone), "/x", LONG)).failsWithin(LONG);
+    void shouldFailWhenNothingListensOrTheUrlIsInvalid() {
+        assertThat(client.get("http://127.0.0.1:" + Ports.next(), "/x", LONG)).failsWithin(LONG);
         assertThat(client.get("nonsense", "/x", LONG)).isCompletedExceptionally();
     }
 

@@ -12,6 +12,7 @@ import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.testing.Ports;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
@@ -166,11 +167,8 @@ class PeerTransportTest {
     }
 
     @Test
-    void shouldNotReportAMemberAsGoneThatWasNeverConnected() throws IOException {
-        int port;
-        try (ServerSocket socket = new ServerSocket(0)) {
-            port = socket.getLocalPort();
-        }
+    void shouldNotReportAMemberAsGoneThatWasNeverConnected() {
+        int port = Ports.next();
         try (TestMember a = new TestMember(A)) {
             a.transport.addPeer(B, List.of("http://127.0.0.1:" + port));
             a.transport.send(List.of(heartbeat(1)));
@@ -310,11 +308,8 @@ class PeerTransportTest {
     }
 
     @Test
-    void shouldTryAllUrlsInOrder() throws IOException {
-        int dead;
-        try (ServerSocket unused = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            dead = unused.getLocalPort();
-        }
+    void shouldTryAllUrlsInOrder() {
+        int dead = Ports.next();
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B)) {
             a.transport.addPeer(B, List.of("http://127.0.0.1:" + dead, b.url()));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import dev.cairn.testing.Seed;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
@@ -74,7 +75,7 @@ class StreamFormatTest {
 
     @Test
     void shouldDecodeEncodedMessages() throws Exception {
-        long seed = new Random().nextLong();
+        long seed = Seed.choose();
         Random random = new Random(seed);
         RandomMessages source = new RandomMessages(random);
         for (int i = 0; i < CASES; i++) {
@@ -97,14 +98,14 @@ class StreamFormatTest {
             byte[] bytes = encode(kind, messages);
 
             assertThat(decode(kind, bytes, bytes.length, 1 + random.nextInt(200)))
-                    .as("seed " + seed + ", case " + i)
+                    .as(Seed.replay(seed) + ", case " + i)
                     .isEqualTo(messages);
         }
     }
 
     @Test
     void shouldSurviveAnyBytes() {
-        long seed = new Random().nextLong();
+        long seed = Seed.choose();
         Random random = new Random(seed);
         int refused = 0;
         for (int i = 0; i < CASES; i++) {
@@ -118,7 +119,7 @@ class StreamFormatTest {
             } catch (MalformedMessageException e) {
                 refused++;
             } catch (RuntimeException e) {
-                throw new AssertionError("seed " + seed + ", case " + i, e);
+                throw new AssertionError(Seed.replay(seed) + ", case " + i, e);
             }
         }
         assertThat(refused).isPositive();

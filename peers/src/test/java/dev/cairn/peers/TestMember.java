@@ -2,6 +2,7 @@ package dev.cairn.peers;
 
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import dev.cairn.testing.Ports;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -119,7 +120,7 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
                                 .addLast(new HttpObjectAggregator(1 << 16), new OtherPages());
                     }
                 })
-                .bind(address == null ? new InetSocketAddress("127.0.0.1", 0) : address)
+                .bind(address == null ? new InetSocketAddress("127.0.0.1", Ports.next()) : address)
                 .syncUninterruptibly()
                 .channel();
     }

@@ -2,13 +2,14 @@ package dev.cairn.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Random;
+import dev.cairn.testing.Seed;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
  * Goal: no sequence of faults makes the state of a group inconsistent, and the group works again after the faults end.
  *
- * <p>Method: simulated groups with different seeds. {@code -Dcairn.raft.seed=<seed>} runs one of them again,
+ * <p>Method: simulated groups with different seeds. {@code -Dcairn.seed=<seed>} runs one of them again,
  * {@code -Dcairn.raft.seeds=<count>} sets their number, {@code -Dcairn.raft.events=<count>} sets their length.
  */
 class ClusterSimulationTest {
@@ -16,27 +17,21 @@ class ClusterSimulationTest {
     private static final int EVENTS = Integer.getInteger("cairn.raft.events", 2_000);
 
     /** Seeds that have found errors. */
-    private static final long[] FOUND = {100, 1151, 1172, 21914, -4210041756711948015L};
+    private static final List<Long> FOUND = List.of(100L, 1151L, 1172L, 21914L, -4210041756711948015L);
 
     @Test
     void shouldKeepRaftsInvariantsUnderFaults() {
-        Long given = Long.getLong("cairn.raft.seed");
-        if (given != null) {
-            run(given);
+        if (Seed.isGiven()) {
+            run(Seed.choose());
             return;
         }
-        for (long seed : FOUND) {
-            run(seed);
-        }
-        // Half of the seeds are the same in every run, the other half are new.
+        FOUND.forEach(ClusterSimulationTest::run);
+        // Half of the seeds are the same in every run, the other half depend on cairn.seeds.
         for (long seed = 1; seed <= SEEDS / 2; seed++) {
             run(seed);
         }
-        Random fresh = new Random();
-        long committed = 0;
-        for (int i = 0; i < SEEDS / 2; i++) {
-            committed += run(fresh.nextLong());
-        }
+        long committed =
+                Seed.of(List.of(), SEEDS / 2).map(ClusterSimulationTest::run).sum();
         // A simulation in which nothing is committed finds no errors.
         assertThat(committed).isGreaterThan(SEEDS);
     }
@@ -60,7 +55,7 @@ class ClusterSimulationTest {
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(
                     simulation + " failed; the end of what happened:\n" + simulation.trace()
-                            + "run again: ./mvnw test -pl raft -Dtest=ClusterSimulationTest -Dcairn.raft.seed="
+                            + "run again: ./mvnw test -pl raft -Dtest=ClusterSimulationTest -Dcairn.seed="
                             + seed
                             + " -Dcairn.raft.events=" + EVENTS,
                     e);

@@ -8,6 +8,7 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -91,7 +92,7 @@ class UnstableTest {
      */
     @Test
     void shouldStoreEntriesAsAListDoes() {
-        Seeds.forEach(300, random -> {
+        Seed.forEach(300, random -> {
             MemoryRaftStorage storage = new MemoryRaftStorage();
             List<Entry> model = new ArrayList<>();
             long first = 1;

@@ -9,6 +9,7 @@ import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.testing.Seed;
 import dev.cairn.watch.MemoryRevisionLog.Change;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -42,13 +43,13 @@ class WatchStressTest {
     private static final int STREAMS = 8;
     private static final int REVISIONS = 30_000;
     private static final int KEYS = 5;
-    private static final long SEED = 20_261_121;
+    private static final long SEED = Seed.choose();
 
     @Test
     void shouldDeliverEveryEventOnceOnRealThreads() throws Exception {
         MemoryRevisionLog log = new MemoryRevisionLog();
         WatchOptions options = new WatchOptions(1_000_000, 4096, 2048, 50, 8 << 10, 32 << 10, 40, 4096, 100, 16 << 10);
-        WatchHub hub = new WatchHub(log, options, new FixedHeaders(), new SplittableRandom()::nextLong, () -> {});
+        WatchHub hub = new WatchHub(log, options, new FixedHeaders(), new SplittableRandom(SEED)::nextLong, () -> {});
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         List<ExecutorService> loops = List.of(executor("loop-0"), executor("loop-1"));
         ExecutorService catchUp = executor("catch-up");
@@ -81,7 +82,7 @@ class WatchStressTest {
             catchUp.shutdownNow();
             loops.forEach(ExecutorService::shutdownNow);
         }
-        assertThat(failure.get()).isNull();
+        assertThat(failure.get()).as(Seed.replay(SEED)).isNull();
         assertThat(clients.stream().mapToLong(client -> client.recreated.get()).sum())
                 .isPositive();
     }

@@ -14,6 +14,7 @@ import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ class DifferentialTest {
 
     /** The fixed seeds, which include those that have found differences; {@code -Dcairn.fresh=N} adds new ones. */
     static LongStream seeds() {
-        return Seeds.of(FIXED_SEEDS);
+        return Seed.of(FIXED_SEEDS, 0);
     }
 
     @ParameterizedTest

@@ -8,6 +8,7 @@ import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.AuthRoleGetResponse;
 import dev.cairn.proto.etcdserverpb.AuthStatusResponse;
+import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -54,7 +55,7 @@ class MultiUserTest {
     }
 
     static LongStream seeds() {
-        return Seeds.of(FIXED_SEEDS);
+        return Seed.of(FIXED_SEEDS, 0);
     }
 
     @ParameterizedTest

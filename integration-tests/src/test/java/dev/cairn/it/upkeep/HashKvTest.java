@@ -11,6 +11,7 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
+import dev.cairn.testing.Seed;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Goal: the digest at any revision after any compaction equals etcd's. Method: random histories of puts, deletions,
  * transactions and compactions on both servers. After each compaction, and sometimes in between, digests are compared
  * at many revisions, including some outside the readable range. Every failure reports its seed;
- * {@code -Dcairn.hash.seed=} repeats it.
+ * {@code -Dcairn.seed=} repeats it.
  */
 @Tag("oracle")
 @Timeout(300)
@@ -40,9 +42,8 @@ class HashKvTest {
     @TempDir
     Path directory;
 
-    static List<Long> seeds() {
-        Long given = Long.getLong("cairn.hash.seed");
-        return given != null ? List.of(given) : List.of(1L, 2L, 3L, System.nanoTime());
+    static LongStream seeds() {
+        return Seed.of(List.of(1L, 2L, 3L), 1);
     }
 
     @ParameterizedTest
@@ -99,7 +100,7 @@ class HashKvTest {
             };
             assertThat(ask.apply(one))
                     .as(
-                            "seed %d: digest at %d, current %d, compacted %d (-Dcairn.hash.seed=%d)",
+                            "seed %d: digest at %d, current %d, compacted %d (-Dcairn.seed=%d)",
                             seed, revision, current, compacted, seed)
                     .isEqualTo(ask.apply(two));
         }

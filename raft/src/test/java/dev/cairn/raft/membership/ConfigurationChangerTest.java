@@ -3,7 +3,6 @@ package dev.cairn.raft.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.raft.Seeds;
 import dev.cairn.raft.message.ConfChangeSingle;
 import dev.cairn.raft.message.ConfChangeTransition;
 import dev.cairn.raft.message.ConfChangeType;
@@ -11,9 +10,10 @@ import dev.cairn.raft.message.ConfChangeV2;
 import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.quorum.Vote;
 import dev.cairn.raft.quorum.VoteResult;
+import dev.cairn.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class ConfigurationChangerTest {
     private static final int IDS = 6;
 
-    private static ConfChangeV2 randomChange(SplittableRandom random) {
+    private static ConfChangeV2 randomChange(Random random) {
         List<ConfChangeSingle> changes = new ArrayList<>();
         int count = random.nextInt(4);
         for (int i = 0; i < count; i++) {
@@ -39,7 +39,7 @@ class ConfigurationChangerTest {
 
     @Test
     void shouldKeepConsecutiveQuorumsOverlapping() {
-        Seeds.forEach(300, random -> {
+        Seed.forEach(300, random -> {
             Configuration configuration =
                     new Configuration(IdSet.of(1, 2, 3), IdSet.EMPTY, IdSet.EMPTY, IdSet.EMPTY, false);
             for (int i = 0; i < 20; i++) {

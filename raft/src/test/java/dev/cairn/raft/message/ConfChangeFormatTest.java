@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import dev.cairn.raft.Seeds;
+import dev.cairn.testing.Seed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ class ConfChangeFormatTest {
 
     @Test
     void shouldDecodeWhatItEncodes() {
-        Seeds.forEach(500, random -> {
+        Seed.forEach(500, random -> {
             ByteString context = ByteString.copyFromUtf8("c".repeat(random.nextInt(200)));
             ConfChange one =
                     new ConfChange(random.nextLong(), ConfChangeType.of(random.nextInt(4)), random.nextLong(), context);
@@ -72,7 +72,7 @@ class ConfChangeFormatTest {
         for (String damaged : List.of("08", "22ff01", "1009", "10", "0b", "00", "0dff", "ffffffffffffffffffffff")) {
             assertThatIllegalArgumentException().as(damaged).isThrownBy(() -> ConfChangeFormat.decode(bytes(damaged)));
         }
-        Seeds.forEach(5_000, random -> {
+        Seed.forEach(5_000, random -> {
             byte[] noise = new byte[random.nextInt(20)];
             random.nextBytes(noise);
             try {

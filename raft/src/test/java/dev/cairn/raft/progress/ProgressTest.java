@@ -3,7 +3,7 @@ package dev.cairn.raft.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import dev.cairn.raft.Seeds;
+import dev.cairn.testing.Seed;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.junit.jupiter.api.Test;
@@ -104,7 +104,7 @@ class ProgressTest {
 
     @Test
     void shouldKeepTheWindowLikeAQueue() {
-        Seeds.forEach(300, random -> {
+        Seed.forEach(300, random -> {
             int messagesMax = 1 + random.nextInt(20);
             long bytesMax = 1 + random.nextInt(100);
             Inflights inflights = new Inflights(messagesMax, bytesMax);

@@ -2,16 +2,16 @@ package dev.cairn.raft.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.raft.Seeds;
 import dev.cairn.raft.message.IdSet;
+import dev.cairn.testing.Seed;
 import java.util.Map;
-import java.util.SplittableRandom;
+import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Goal: the results match the definition of a majority. Method: random voters, compared with plain counting. */
 class QuorumPropertyTest {
-    private static IdSet randomVoters(SplittableRandom random) {
+    private static IdSet randomVoters(Random random) {
         IdSet voters = IdSet.EMPTY;
         int count = random.nextInt(8);
         for (int i = 0; i < count; i++) {
@@ -67,7 +67,7 @@ class QuorumPropertyTest {
 
     @Test
     void shouldCommitWhatMajoritiesHaveAcknowledged() {
-        Seeds.forEach(5_000, random -> {
+        Seed.forEach(5_000, random -> {
             Map<Long, Long> acked = new TreeMap<>();
             for (long id = 0; id < 10; id++) {
                 if (random.nextInt(4) > 0) {
@@ -87,7 +87,7 @@ class QuorumPropertyTest {
 
     @Test
     void shouldDecideVotesLikePlainCounting() {
-        Seeds.forEach(5_000, random -> {
+        Seed.forEach(5_000, random -> {
             Map<Long, Vote> votes = new TreeMap<>();
             for (long id = 0; id < 10; id++) {
                 votes.put(id, Vote.values()[random.nextInt(3)]);

@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ports for servers that a test starts as separate processes and whose address must be known beforehand. Thread-safe.
+ * Ports for servers whose address a test must know beforehand, and for addresses at which nobody listens. Thread-safe.
  *
  * <p>The ports are below the range that the kernel uses for outgoing connections and for sockets bound to port 0. A
  * port in that range could be taken by another process while the server starts, or while it is stopped between two

@@ -37,7 +37,8 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(3600)
 class GatewayFuzzTest {
-    private static final long FUZZ_SECONDS = Long.getLong("cairn.fuzz.seconds", 2);
+    private static final int ROUNDS = 20_000;
+    private static final long FUZZ_SECONDS = Long.getLong("cairn.fuzz.seconds", 0);
     private static final List<Message> MESSAGES = List.of(
             TxnRequest.getDefaultInstance(),
             WatchRequest.getDefaultInstance(),
@@ -47,21 +48,18 @@ class GatewayFuzzTest {
 
     private final MessageReader reader = new MessageReader();
 
-    private interface Round {
-        void run(Random random) throws Exception;
-    }
-
-    private static void fuzz(Round round) {
+    private static void fuzz(Seed.Run round) {
         long seed = Seed.choose();
+        long last = seed + ROUNDS;
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(FUZZ_SECONDS);
         do {
             try {
-                round.run(new Random(seed));
+                round.with(new Random(seed));
             } catch (Throwable e) {
                 throw new AssertionError(Seed.replay(seed), e);
             }
             seed++;
-        } while (!Seed.isGiven() && System.nanoTime() - end < 0);
+        } while (!Seed.isGiven() && (seed < last || System.nanoTime() - end < 0));
     }
 
     private static byte[] body(Random random) {

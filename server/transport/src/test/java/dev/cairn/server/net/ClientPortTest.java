@@ -9,6 +9,7 @@ import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.Router;
+import dev.cairn.testing.Ports;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -484,7 +485,8 @@ class ClientPortTest {
 
     @Test
     void shouldFinishAResponseInProgressBeforeItStops() throws Exception {
-        ClientPort port = serve(anyPort(), LONG);
+        // A port that no other process takes when the listener closes.
+        ClientPort port = serve(anyPort("--listen-client-urls=http://127.0.0.1:" + Ports.next()), LONG);
         try (Socket socket = connect(port(port, 0))) {
             socket.getOutputStream().write(bytes("GET /hello HTTP/1.1\r\nHost: a\r\n\r\n"));
             readUntil(socket.getInputStream(), "hello");

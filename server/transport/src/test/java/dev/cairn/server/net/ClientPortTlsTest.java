@@ -9,6 +9,7 @@ import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.Router;
+import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
 import io.grpc.CallOptions;
 import io.grpc.Grpc;
@@ -255,10 +256,7 @@ class ClientPortTlsTest {
 
     @Test
     void shouldServeOneAddressWithAndWithoutTls() throws IOException {
-        int free;
-        try (java.net.ServerSocket socket = new java.net.ServerSocket(0)) {
-            free = socket.getLocalPort();
-        }
+        int free = Ports.next();
         String place = "://127.0.0.1:" + free;
         ClientPort port = serve("--listen-client-urls=http" + place + ",https" + place + ",http" + place);
         assertThat(port.addresses()).hasSize(3).containsOnly(port.addresses().get(0));
