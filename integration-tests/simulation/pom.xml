@@ -20,7 +20,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-server</artifactId>
+      <artifactId>cairn-backup</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -136,7 +136,7 @@ public final class Lessor implements LeaseAttachments {
     private volatile @Nullable ExpiryWheel wheel;
 
     private Leadership leadership;
-    private LongSupplier skippedNanos = () -> 0;
+    private final LongSupplier skippedNanos;
 
     /** Confined to the expiry duty. */
     private long nextScanNanos;
@@ -146,11 +146,22 @@ public final class Lessor implements LeaseAttachments {
 
     /** Creates a lessor without leases; {@link #restore} loads those of the table. */
     public Lessor(Tables tables, LessorOptions options, ExpirySink sink, long nowNanos) {
-        this(tables, options, sink, LeaseMeter.NONE, nowNanos);
+        this(tables, options, sink, LeaseMeter.NONE, () -> 0, nowNanos);
     }
 
-    /** As {@link #Lessor(Tables, LessorOptions, ExpirySink, long)}, with a receiver of metrics. */
-    public Lessor(Tables tables, LessorOptions options, ExpirySink sink, LeaseMeter meter, long nowNanos) {
+    /**
+     * As {@link #Lessor(Tables, LessorOptions, ExpirySink, long)}, with a receiver of metrics.
+     *
+     * @param skippedNanos the sum of all jumps of a virtual clock, by which leases age in addition
+     */
+    public Lessor(
+            Tables tables,
+            LessorOptions options,
+            ExpirySink sink,
+            LeaseMeter meter,
+            LongSupplier skippedNanos,
+            long nowNanos) {
+        this.skippedNanos = skippedNanos;
         this.tables = tables;
         this.options = options;
         this.sink = sink;
@@ -168,15 +179,6 @@ public final class Lessor implements LeaseAttachments {
      */
     public void setRoleSource(BooleanSupplier leads, long pauseNanosMax) {
         leadership = new Leadership(leads, pauseNanosMax, sink);
-    }
-
-    /**
-     * Lets leases age by more than the clock shows. Call before any other method.
-     *
-     * @param skipped the sum of all jumps of a virtual clock, in nanoseconds
-     */
-    public void useSkippedTime(LongSupplier skipped) {
-        skippedNanos = skipped;
     }
 
     // Called by the apply loop.

@@ -1,10 +1,10 @@
 package dev.cairn.embedded;
 
 import dev.cairn.server.EtcdServer;
-import dev.cairn.server.bootstrap.DiskStorage;
-import dev.cairn.server.bootstrap.Storage;
 import dev.cairn.server.config.Notice;
 import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.recovery.DiskStorage;
+import dev.cairn.server.recovery.Storage;
 import dev.cairn.server.tls.ClientTls;
 import java.io.IOException;
 import java.net.URI;

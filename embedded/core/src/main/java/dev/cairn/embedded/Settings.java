@@ -1,6 +1,6 @@
 package dev.cairn.embedded;
 
-import dev.cairn.server.apply.Quota;
+import dev.cairn.server.apply.BackendQuota;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.GoSyntax;
 import dev.cairn.server.config.Outcome;
@@ -83,7 +83,7 @@ record Settings(List<Map<String, String>> options, @Nullable Path dataDirectory,
         if (dataDirectory == null) {
             flags.put("data-dir", "/" + name(member));
             long share = Runtime.getRuntime().maxMemory() / HEAP_SHARE / options.size();
-            flags.putIfAbsent("quota-backend-bytes", Long.toString(Math.min(share, Quota.DEFAULT_BYTES)));
+            flags.putIfAbsent("quota-backend-bytes", Long.toString(Math.min(share, BackendQuota.DEFAULT_BYTES)));
             // The log is on the heap too, and only a snapshot shortens it.
             flags.putIfAbsent("snapshot-count", "100");
         } else {

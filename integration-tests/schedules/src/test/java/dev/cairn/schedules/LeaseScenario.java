@@ -93,7 +93,7 @@ final class LeaseScenario {
             // The Raft loop commits an entry of the new term after the revocations that it has taken.
             apply.execute(() -> {
                 leads = false;
-                role.follow();
+                role.stepDown();
                 lead(2);
             });
         }

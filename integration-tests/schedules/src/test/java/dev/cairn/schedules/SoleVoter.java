@@ -30,8 +30,8 @@ import dev.cairn.server.apply.Applier;
 import dev.cairn.server.apply.ApplyLoop;
 import dev.cairn.server.apply.ApplyMeter;
 import dev.cairn.server.apply.AuthApplier;
+import dev.cairn.server.apply.BackendQuota;
 import dev.cairn.server.apply.ClusterChanges;
-import dev.cairn.server.apply.Quota;
 import dev.cairn.server.loop.LogLoop;
 import dev.cairn.server.loop.LogPins;
 import dev.cairn.server.loop.LoopThreads;
@@ -62,6 +62,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The Raft, log and apply loops of a member that is the only voter, on their threads, with a log and a store in memory.
@@ -79,7 +80,8 @@ final class SoleVoter {
     private static final NanoClock STILL = () -> 0;
 
     final Answers answers = new Answers();
-    final StatusBoard status = new StatusBoard(0);
+    private final AtomicLong appliedIndex = new AtomicLong();
+    final StatusBoard status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
     final Path walDirectory;
     final RaftControl control;
     final LogLoop log;
@@ -121,12 +123,13 @@ final class SoleVoter {
 
         RequestIds ids = new RequestIds(ID, 0);
         proposals = new Proposals(ids, status, 1 << 20, TIMEOUT_MILLIS, loops::runRaft);
-        reads = new ReadIndexQueue(status, ids, TIMEOUT_MILLIS, () -> io, ReadIndexListener.NONE, loops::runRaft);
-        control = new RaftControl(ids, status, TIMEOUT_MILLIS, () -> {}, loops::wakeRaft);
+        reads = new ReadIndexQueue(
+                status, ids, TIMEOUT_MILLIS, () -> io, ReadIndexListener.NONE, loops::runRaft, NanoClock.SYSTEM);
+        control = new RaftControl(ids, status, TIMEOUT_MILLIS, () -> {}, loops::wakeRaft, NanoClock.SYSTEM);
         RaftInbox inbox = new RaftInbox(loops::wakeRaft, loops::runRaft);
         log = new LogLoop(wal, hardState, new SnapStore(root), inbox::durable, loops::wakeLog);
-        ApplyLoop apply = new ApplyLoop(applier(), 0, (index, term) -> {}, inbox::applied, loops::wakeApply);
-        status.followApplied(apply::appliedIndex);
+        ApplyLoop apply = new ApplyLoop(
+                applier(), appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, loops::wakeApply);
         RaftNode core = new RaftNode(RaftConfig.builder()
                 .id(ID)
                 .storage(storage)
@@ -164,7 +167,7 @@ final class SoleVoter {
                 lessor,
                 new ClusterChanges(new Cluster(new MemberIdentity(1, ID), store), 1, control, () -> {}),
                 new Alarms(store),
-                new Quota(-1, () -> 0),
+                new BackendQuota(-1, () -> 0),
                 new AuthApplier(
                         new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS),
                         new RequestAuthorizer(leaseKeys),
@@ -172,7 +175,8 @@ final class SoleVoter {
                         store::currentRevision),
                 proposals::settle,
                 () -> {},
-                new ApplyMeter(METRICS, Duration.ofDays(1)));
+                new ApplyMeter(METRICS, Duration.ofDays(1)),
+                NanoClock.SYSTEM);
     }
 
     /** Moves the loops to separate threads. */

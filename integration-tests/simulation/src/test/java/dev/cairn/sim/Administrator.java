@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 final class Administrator {
     static final String ROOT = "root";
     static final String CLIENT = "client";
+    static final String STRANGER = "stranger";
 
-    private static final String STRANGER = "stranger";
     private static final long SECOND = 1_000_000_000L;
     private static final long PATIENCE = 3 * SECOND;
 

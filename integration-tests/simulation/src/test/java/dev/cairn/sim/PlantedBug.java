@@ -1,7 +1,6 @@
 package dev.cairn.sim;
 
 import dev.cairn.mvcc.MvccStore;
-import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import java.util.List;
@@ -29,13 +28,9 @@ class PlantedBug {
         return found;
     }
 
-    /** Called for each entry of the log, in order, when a member restarts. */
-    void replay(List<Entry> entries, Entry entry) {
-        // An entry at an existing index replaces that entry and all later ones.
-        while (!entries.isEmpty() && entries.get(entries.size() - 1).index() >= entry.index()) {
-            entries.remove(entries.size() - 1);
-        }
-        entries.add(entry);
+    /** Whether a restarting member finds the entries after one that was replaced. */
+    boolean keepsReplacedEntries() {
+        return false;
     }
 
     /**

@@ -2,7 +2,6 @@ package dev.cairn.sim;
 
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.MvccStore;
-import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
@@ -85,12 +84,8 @@ enum PlantedBugs {
     /** When an entry is replaced, the entries after it remain in the log. */
     LOG_NOT_TRUNCATED(321, () -> new PlantedBug() {
         @Override
-        void replay(List<Entry> entries, Entry entry) {
-            if (entry.index() <= entries.size()) {
-                entries.set((int) entry.index() - 1, entry);
-            } else {
-                entries.add(entry);
-            }
+        boolean keepsReplacedEntries() {
+            return true;
         }
     }),
 

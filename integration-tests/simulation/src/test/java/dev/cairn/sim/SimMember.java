@@ -1,12 +1,16 @@
 package dev.cairn.sim;
 
 import com.google.protobuf.MessageLite;
+import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
+import dev.cairn.member.MemberCore;
+import dev.cairn.member.MemberEnvironment;
+import dev.cairn.member.RecoveredState;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.MvccStore;
-import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.peers.SnapshotSink;
+import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -21,15 +25,18 @@ import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
-import dev.cairn.server.MemberEnvironment;
-import dev.cairn.server.SimulatedCore;
+import dev.cairn.server.access.TokenProviders;
 import dev.cairn.server.api.Completion;
+import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.LeaseRenewals;
 import dev.cairn.server.api.ReadGate;
+import dev.cairn.server.api.StartException;
 import dev.cairn.server.apply.ApplyLoop;
-import dev.cairn.server.bootstrap.Bootstrap;
+import dev.cairn.server.backup.OutgoingSnapshots;
 import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.corruption.PeerHashes;
 import dev.cairn.server.install.IncomingSnapshots;
+import dev.cairn.server.loop.LogPins;
 import dev.cairn.server.loop.Proposals;
 import dev.cairn.server.loop.RaftControl;
 import dev.cairn.server.loop.RaftInbox;
@@ -38,8 +45,9 @@ import dev.cairn.server.loop.StatusBoard;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.meter.MemberMeter;
 import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.peer.SnapshotExchange;
+import dev.cairn.server.snapshot.ReceivedStores;
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.NanoClock;
 import dev.cairn.server.version.ServerVersion;
@@ -49,17 +57,15 @@ import dev.cairn.threads.ThreadOwner;
 import dev.cairn.virtual.PowerCut;
 import dev.cairn.virtual.PowerCutDisk;
 import dev.cairn.virtual.VirtualClock;
-import dev.cairn.wal.SnapStore;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -82,7 +88,7 @@ final class SimMember implements SimNetwork.Host {
     private final MemberIdentity identity;
     private final List<Member> founders;
     private final PowerCutDisk disk;
-    private final SimBoot.Memory memory = new SimBoot.Memory();
+    private final SimStorage storage;
     private final VirtualClock clock;
     private final ServerConfig config;
     private final Metrics metrics;
@@ -110,6 +116,7 @@ final class SimMember implements SimNetwork.Host {
         this.identity = identity;
         this.founders = founders;
         this.disk = disk;
+        storage = new SimStorage(disk);
         this.clock = clock;
         this.config = config;
         this.metrics = metrics;
@@ -153,7 +160,7 @@ final class SimMember implements SimNetwork.Host {
                 disk.cutAfter(scheduler.random().nextInt(20));
             }
             lives++;
-            process = new Process(SimBoot.run(identity, founders, memory, disk, config.snapshotCatchupEntries(), bug));
+            process = new Process(storage.open(config, identity, founders, bug));
             if (bug.disksLie()) {
                 disk.lie();
             }
@@ -161,7 +168,7 @@ final class SimMember implements SimNetwork.Host {
         } catch (PowerCut e) {
             scheduler.note("power cut while " + this + " starts");
             process = null;
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | StartException | RuntimeException e) {
             if (!disk.isCut()) {
                 throw new AssertionError(this + " cannot start", e);
             }
@@ -259,11 +266,9 @@ final class SimMember implements SimNetwork.Host {
         final RaftInbox inbox;
         final ApplyLoop apply;
 
-        private final SimulatedCore core;
-        private final SnapStore snapshotFiles;
+        private final MemberCore core;
+        private final IncomingSnapshots incoming;
         private final SplittableRandom chance = scheduler.random().split();
-        /** The stores that are being built in addition to the current one. */
-        private final Map<Path, MemoryBackend.Disk> aside = new HashMap<>();
 
         private final SimSlot raftSlot = slot("raft");
         private final SimSlot logSlot = slot("log");
@@ -273,7 +278,6 @@ final class SimMember implements SimNetwork.Host {
         /** The terms of the durable log entries, by index. */
         private final TreeMap<Long, Long> terms = new TreeMap<>();
 
-        private @Nullable SnapshotExchange exchange;
         private Set<Long> leasesSeen = Set.of();
         /** The expiration times of the leases when the member last checked them. Only for a planted bug. */
         private final Map<Long, Long> leaseEnds = new HashMap<>();
@@ -286,30 +290,36 @@ final class SimMember implements SimNetwork.Host {
         private long pausedUntil;
         private long writingSince;
 
-        Process(Bootstrap.Result boot) {
-            snapshotFiles = boot.snapshots();
-            core = new SimulatedCore(
-                    config, boot, new SimSecureRandom(chance.split()), metrics, this, scheduler.now() / 1_000_000);
-            store = core.store;
-            cluster = core.cluster;
-            status = core.status;
-            proposals = core.proposals;
-            control = core.control;
-            reads = core.reads;
-            lessor = core.lessor;
-            renewals = core.renewals;
-            watches = core.watches;
-            inbox = core.inbox;
-            apply = core.apply;
+        Process(RecoveredState boot) {
+            store = boot.store();
+            incoming = storage.incoming(boot);
+            core = new MemberCore(
+                    config,
+                    boot,
+                    TokenProviders.none(),
+                    new PasswordHasher(new SimSecureRandom(chance.split()), config.bcryptCost()),
+                    new MemberMeter(metrics, id(), config),
+                    this);
+            cluster = core.replication().cluster();
+            status = core.replication().status();
+            proposals = core.replication().proposals();
+            control = core.replication().control();
+            reads = core.replication().reads();
+            lessor = core.leases().lessor();
+            renewals = core.leases().renewals();
+            watches = core.stateMachine().watches();
+            inbox = core.replication().inbox();
+            apply = core.stateMachine().apply();
             store.setListener(this::changed);
             commitSeen = apply.appliedIndex();
             digest = invariants.digestAt(commitSeen);
             record(boot.raftStorage());
-            raftSlot.start(List.of(observed(core.raftLoop)));
+            raftSlot.start(List.of(observed(core.raftLoop())));
             logSlot.start(List.of(this::log));
             applySlot.start(List.of(apply));
             flushSlot.start(List.of(core.flushing()));
-            List<Duty> duties = new ArrayList<>(core.duties(this::logBusyNanos));
+            List<Duty> duties = new ArrayList<>(core.duties());
+            duties.add(core.stallHandOver(this::logBusyNanos));
             if (bug.endsLeasesUnconfirmed()) {
                 duties.add(this::endLeasesUnconfirmed);
             }
@@ -355,21 +365,13 @@ final class SimMember implements SimNetwork.Host {
         }
 
         @Override
-        public Path walDirectory() {
-            return SimBoot.walDirectory(disk);
+        public long wallClockMillis() {
+            return scheduler.now() / 1_000_000;
         }
 
         @Override
-        public IncomingSnapshots incoming(IncomingSnapshots.Listener listener) {
-            return new IncomingSnapshots(
-                    identity,
-                    snapshotFiles,
-                    SimBoot.snapDirectory(disk),
-                    disk.fileSystem().getPath("/"),
-                    directory -> SimBoot.storeOptions(
-                            aside.computeIfAbsent(directory, each -> new MemoryBackend.Disk()), disk),
-                    Runnable::run,
-                    listener);
+        public ReceivedStores receivedStores() {
+            return incoming;
         }
 
         @Override
@@ -383,9 +385,9 @@ final class SimMember implements SimNetwork.Host {
         }
 
         @Override
-        public Peers connect(Cluster members, RaftInbox messages, SnapshotExchange snapshots) {
-            exchange = snapshots;
-            return new Connections(snapshots);
+        public Peers connect(Cluster members, RaftInbox messages, LogPins pins) {
+            return new Connections(
+                    new OutgoingSnapshots(identity, store, pins, this::execute, messages::snapshotLost, clock()));
         }
 
         @Override
@@ -397,8 +399,10 @@ final class SimMember implements SimNetwork.Host {
         }
 
         @Override
-        public void storeReplaced() {
-            core.publishAgain();
+        public PeerHashes hashes(Cluster members, Duration timeout) {
+            return revision -> {
+                throw new AssertionError("corruption checks need a thread, and are off");
+            };
         }
 
         @Override
@@ -435,7 +439,9 @@ final class SimMember implements SimNetwork.Host {
         public ApplyLoop.EntryListener onApplied(ApplyLoop.EntryListener listener) {
             return (index, term) -> {
                 if (disk.exchanges() == exchangesSeen) {
-                    digest = digest * 31 + lessor.size() * 7L + core.authRevision();
+                    digest = digest * 31
+                            + lessor.size() * 7L
+                            + core.accessControl().revision();
                     for (QuotaUsage usage : store.quotas().list()) {
                         digest = digest * 31 + usage.toByteString().hashCode();
                     }
@@ -452,9 +458,9 @@ final class SimMember implements SimNetwork.Host {
         }
 
         private final class Connections implements Peers {
-            private final SnapshotExchange snapshots;
+            private final OutgoingSnapshots snapshots;
 
-            Connections(SnapshotExchange snapshots) {
+            Connections(OutgoingSnapshots snapshots) {
                 this.snapshots = snapshots;
             }
 
@@ -499,7 +505,7 @@ final class SimMember implements SimNetwork.Host {
             }
 
             @Override
-            public void follow(Cluster.View view) {
+            public void connectTo(Cluster.View view) {
                 // Does nothing: every member that knows an address is answered, so the core has to cope with messages
                 // of removed members.
             }
@@ -520,7 +526,7 @@ final class SimMember implements SimNetwork.Host {
 
         private boolean receiveSnapshot(Message message, byte[] database) {
             try {
-                SnapshotSink sink = Objects.requireNonNull(exchange).sink(message);
+                SnapshotSink sink = incoming.receive(message);
                 sink.write(ByteBuffer.wrap(database));
                 sink.commit();
             } catch (PowerCut | IOException e) {
@@ -539,7 +545,7 @@ final class SimMember implements SimNetwork.Host {
         }
 
         RaftStatus raftStatus() {
-            return core.raft.status();
+            return core.raft().status();
         }
 
         /** A digest of all changes of the store. */
@@ -566,12 +572,39 @@ final class SimMember implements SimNetwork.Host {
 
         /** Proposes on behalf of a user, like the services do. */
         void propose(InternalRaftRequest.Builder request, String user, Completion<MessageLite> completion) {
-            core.propose(request, user, completion, () -> quotaRefusals++);
+            EtcdError refusal = core.stateMachine().admission().refusal(request);
+            if (refusal != null) {
+                completion.fail(refusal);
+                return;
+            }
+            boolean permitted = !user.equals(Administrator.STRANGER);
+            if (checksUsers()) {
+                request.getHeaderBuilder()
+                        .setUsername(user)
+                        .setAuthRevision(core.accessControl().revision());
+            }
+            proposals.propose(request, completion.after(result -> {
+                if (!permitted && checksUsers()) {
+                    throw new AssertionError("access: a stranger's entry was applied while users were checked");
+                }
+                if (result instanceof QuotaRefusal) {
+                    // To the clients it is like this error: a refusal without any effect.
+                    quotaRefusals++;
+                    completion.fail(EtcdError.REQUEST_TOO_LARGE);
+                } else {
+                    completion.complete(result);
+                }
+            }));
+        }
+
+        /** Whether authentication is enabled as of the last applied entry. */
+        private boolean checksUsers() {
+            return core.accessControl().access().isOn();
         }
 
         /** The members that have raised a NOSPACE alarm. */
         List<Long> noSpace() {
-            return core.alarms.list(AlarmType.NOSPACE).stream()
+            return core.stateMachine().alarms().list(AlarmType.NOSPACE).stream()
                     .map(AlarmMember::getMemberID)
                     .toList();
         }
@@ -621,7 +654,7 @@ final class SimMember implements SimNetwork.Host {
         }
 
         private int log(long now) throws Exception {
-            int work = core.log.doWork(now);
+            int work = core.replication().log().doWork(now);
             writingSince = now;
             logSlot.busyUntil(disk.freeAt());
             return work;
@@ -688,7 +721,7 @@ final class SimMember implements SimNetwork.Host {
         }
 
         private void observe() {
-            core.raft.checkInvariants();
+            core.raft().checkInvariants();
             long term = status.term();
             long commit = status.committedIndex();
             if (term < termSeen || commit < commitSeen) {
@@ -720,7 +753,9 @@ final class SimMember implements SimNetwork.Host {
                     // The lessor requires confirmation that the member is still the leader.
                 }
                 if (leaseEnds.getOrDefault(lease, Long.MAX_VALUE) <= now) {
-                    core.own.propose(Conversions.proposal(new Request.Revoke(lease), 0), Conversions.unheard());
+                    core.replication()
+                            .internalProposer()
+                            .propose(Conversions.proposal(new Request.Revoke(lease), 0), Conversions.unheard());
                 }
             }
             return 0;

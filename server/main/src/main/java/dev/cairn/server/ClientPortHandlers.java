@@ -51,11 +51,13 @@ final class ClientPortHandlers {
     private final ServerConfig config;
     private final EtcdServer server;
     private final Metrics metrics;
+    private final HealthMeter healthMeter;
 
     ClientPortHandlers(ServerConfig config, EtcdServer server, Metrics metrics) {
         this.config = config;
         this.server = server;
         this.metrics = metrics;
+        healthMeter = new HealthMeter(metrics);
     }
 
     ClientPort.Content content() {
@@ -78,9 +80,9 @@ final class ClientPortHandlers {
                     ConsolePages.PREFIX,
                     new ConsolePages(config, new Gateway(services, calls, ClientPort.messageBytesMax(config), true)));
         }
-        V2Api old = server.oldApi();
-        if (old != null) {
-            old.addTo(pages);
+        V2Api v2 = server.v2Api();
+        if (v2 != null) {
+            v2.addTo(pages);
         }
         return new ClientPort.Content(services, List.of(), calls, server.audited(pages), pages(Router.plain()));
     }
@@ -114,7 +116,7 @@ final class ClientPortHandlers {
     /** The pages that the metrics URLs serve too. */
     private Router pages(Router router) {
         Pages.addMetrics(router, () -> metrics.scrape(server.profiler()));
-        new HealthPages(new Health(), server.instruments()).addTo(router);
+        new HealthPages(new Health(), healthMeter).addTo(router);
         return router;
     }
 
@@ -140,7 +142,7 @@ final class ClientPortHandlers {
             long begun = System.nanoTime();
             CompletableFuture<RangeResult> done = new CompletableFuture<>();
             done.whenComplete((result, failure) ->
-                    server.instruments().rangeDone(failure == null, System.nanoTime() - begun, result != null));
+                    healthMeter.rangeDone(failure == null, System.nanoTime() - begun, result != null));
             Watchdog.Stall stall = server.stall();
             if (stall != null && (linearizable || stall.deadlock())) {
                 done.completeExceptionally(new IllegalStateException(stall.text()));

@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.member.MemberCore;
 import dev.cairn.server.access.Access;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.backup.SnapshotStreams;
@@ -11,17 +12,21 @@ import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.membership.LeadershipTransfer;
 import dev.cairn.server.membership.Promotion;
 import dev.cairn.server.membership.Reconfiguration;
+import dev.cairn.server.meter.MemberMeter;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.peer.MemberPromotion;
+import dev.cairn.server.peer.PeerLinks;
 import dev.cairn.server.rpc.AuditInterceptor;
 import dev.cairn.server.rpc.AuthGuard;
 import dev.cairn.server.rpc.CallMeter;
 import dev.cairn.server.rpc.Caller;
+import dev.cairn.server.rpc.CallerProposer;
 import dev.cairn.server.rpc.ClientMetadata;
 import dev.cairn.server.rpc.ClusterService;
 import dev.cairn.server.rpc.LeaderWatch;
 import dev.cairn.server.rpc.LearnerInterceptor;
 import dev.cairn.server.rpc.MaintenanceService;
+import dev.cairn.server.rpc.TracedProposer;
 import dev.cairn.server.thread.FairReads;
 import dev.cairn.server.tracing.Tracing;
 import dev.cairn.server.version.Downgrades;
@@ -45,59 +50,77 @@ final class ClientServices {
     ClientServices(
             ServerConfig config,
             MemberCore core,
-            Insight insight,
+            Logins logins,
+            Administration administration,
             PeerLinks peers,
             Metrics metrics,
-            MetricsBinder instruments,
+            MemberMeter meter,
             Tracing tracing,
             FairReads readers,
-            Executor slow,
+            Executor fullScans,
             ExecutorService backups) {
-        access = core.authentication.access();
-        Proposer proposer = tracing.traced(core.authentication.callerProposer());
+        access = core.accessControl().access();
+        Proposer proposer =
+                TracedProposer.of(tracing, new CallerProposer(core.replication().internalProposer(), access));
         reconfiguration = new Reconfiguration(
-                core.cluster, core.control, config.strictReconfigCheck(), core.peers, Clock.systemUTC(), instruments);
+                core.replication().cluster(),
+                core.replication().control(),
+                config.strictReconfigCheck(),
+                core.replication().peers(),
+                Clock.systemUTC(),
+                meter);
         StoreServices store = StoreServices.of(config, core, peers, metrics, readers, access, proposer);
         ServerServiceDefinition kv = guarded(store.kv());
         ServerServiceDefinition watch = guarded(store.watch());
         ServerServiceDefinition lease = guarded(store.lease());
         LocalCalls.Services local = new LocalCalls.Services(List.of(kv, watch, lease), renewals);
-        leaderWatch = new LeaderWatch(core.status);
+        leaderWatch = new LeaderWatch(core.replication().status());
         interceptors = List.of(
                 new Caller.Interceptor(),
-                new ClientMetadata(core.status, leaderWatch, metrics.server.clientRequestsTotal),
+                new ClientMetadata(core.replication().status(), leaderWatch, metrics.server.clientRequestsTotal),
                 new CallMeter(metrics.server, config.warningUnaryRequestDuration(), config.warningApplyDuration()),
-                new LearnerInterceptor(core.status),
-                new AuditInterceptor(insight.audit, access));
+                new LearnerInterceptor(core.replication().status()),
+                new AuditInterceptor(administration.audit, access));
         all = List.of(
                 intercepted(kv),
                 intercepted(watch),
                 intercepted(lease),
-                intercepted(guarded(insight.service.bindService())),
-                intercepted(guarded(core.authentication
-                        .service(core.reads, core.headers, tracing::traced)
-                        .bindService())),
+                intercepted(guarded(administration.service.bindService())),
+                intercepted(guarded(logins.service(tracing, proposer).bindService())),
                 intercepted(new LockService(local::ofCurrentCaller).bindService()),
                 intercepted(new ElectionService(local::ofCurrentCaller).bindService()),
                 intercepted(guarded(new ClusterService(
-                                core.cluster, reconfiguration, peers.promotion(core), core.reads, core.headers)
+                                core.replication().cluster(),
+                                reconfiguration,
+                                peers.promotion(core.replication()),
+                                core.replication().reads(),
+                                core.stateMachine().headers())
                         .bindService())),
                 intercepted(guarded(new MaintenanceService(
-                                core.store,
+                                core.stateMachine().store(),
                                 proposer,
-                                core.status,
-                                core.alarms,
-                                core.quota,
-                                core.cluster,
-                                new LeadershipTransfer(core.cluster, core.status, core.control),
-                                new Downgrades(core.cluster, core.reads, core.own),
-                                core.headers,
-                                slow,
+                                core.replication().status(),
+                                core.stateMachine().alarms(),
+                                core.stateMachine().quota(),
+                                core.replication().cluster(),
+                                new LeadershipTransfer(
+                                        core.replication().cluster(),
+                                        core.replication().status(),
+                                        core.replication().control()),
+                                new Downgrades(
+                                        core.replication().cluster(),
+                                        core.replication().reads(),
+                                        core.replication().internalProposer()),
+                                core.stateMachine().headers(),
+                                fullScans,
                                 new SnapshotStreams(
-                                        core.store,
-                                        () -> core.cluster.view().storageVersion(),
+                                        core.stateMachine().store(),
+                                        () -> core.replication()
+                                                .cluster()
+                                                .view()
+                                                .storageVersion(),
                                         backups,
-                                        instruments::snapshotSent))
+                                        metrics.disk.backendSnapshotDurationSeconds::observeNanos))
                         .bind())));
     }
 

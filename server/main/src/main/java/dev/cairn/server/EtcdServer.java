@@ -1,9 +1,13 @@
 package dev.cairn.server;
 
 import dev.cairn.auth.AuthSnapshot;
+import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.files.FileFailures;
 import dev.cairn.lease.Lessor;
+import dev.cairn.member.MemberCore;
+import dev.cairn.member.MemberEnvironment;
+import dev.cairn.member.RecoveredState;
 import dev.cairn.mvcc.MvccStore;
 import dev.cairn.server.access.RootProposer;
 import dev.cairn.server.access.TokenProvider;
@@ -13,12 +17,15 @@ import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.StartException;
 import dev.cairn.server.apply.Alarms;
 import dev.cairn.server.audit.AuditLog;
+import dev.cairn.server.backup.OutgoingSnapshots;
 import dev.cairn.server.backup.schedule.ScheduledBackups;
 import dev.cairn.server.bootstrap.Bootstrap;
 import dev.cairn.server.bootstrap.BootstrapServices;
 import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.corruption.PeerHashes;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.install.IncomingSnapshots;
+import dev.cairn.server.loop.LogPins;
 import dev.cairn.server.loop.LoopThreads;
 import dev.cairn.server.loop.Proposals;
 import dev.cairn.server.loop.RaftInbox;
@@ -29,15 +36,23 @@ import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.membership.Promotion;
 import dev.cairn.server.membership.RaftGroup;
+import dev.cairn.server.meter.MemberMeter;
+import dev.cairn.server.meter.QueueMetrics;
+import dev.cairn.server.meter.StorageMeter;
 import dev.cairn.server.metrics.CairnMetrics;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.net.EventLoops;
+import dev.cairn.server.peer.PeerHashClient;
+import dev.cairn.server.peer.PeerLinks;
 import dev.cairn.server.peer.PeerReports;
 import dev.cairn.server.peer.SnapshotExchange;
+import dev.cairn.server.rpc.WatchService;
+import dev.cairn.server.snapshot.ReceivedStores;
 import dev.cairn.server.thread.Duty;
 import dev.cairn.server.thread.DutyThread;
 import dev.cairn.server.thread.FairReads;
 import dev.cairn.server.thread.NanoClock;
+import dev.cairn.server.thread.PeriodicDuties;
 import dev.cairn.server.thread.Watchdog;
 import dev.cairn.server.thread.WatchedLoop;
 import dev.cairn.server.tls.PeerTls;
@@ -45,13 +60,11 @@ import dev.cairn.server.tracing.Tracing;
 import dev.cairn.server.version.VersionMonitor;
 import dev.cairn.threads.ThreadOwner;
 import dev.cairn.v2.admin.AdminPages;
-import dev.cairn.v2.admin.AuditedPages;
 import dev.cairn.v2.admin.StoreCounters;
 import dev.cairn.v2.http.SystemClocks;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
@@ -88,12 +101,13 @@ public final class EtcdServer implements AutoCloseable {
     private final ServerConfig config;
     private final MemberHost host;
     private final Bootstrap.Result boot;
+    private final RecoveredState state;
     private final MemberCore core;
     private final ClientServices services;
-    private final Insight insight;
-    private final @Nullable V2Api oldApi;
-    private final MetricsBinder instruments;
-    private final Housekeeping housekeeping;
+    private final Administration administration;
+    private final @Nullable V2Api v2Api;
+    private final Logins logins;
+    private final IncomingSnapshots incoming;
     private final PeerLinks peers;
     private final Tracing tracing;
     private final LoopThreads loops;
@@ -104,14 +118,12 @@ public final class EtcdServer implements AutoCloseable {
     private final ExecutorService segments;
     private final FairReads readers;
     private final ExecutorService probes;
-    private final ExecutorService slow;
+    private final ExecutorService fullScans;
     private final ExecutorService backups;
     private final @Nullable ScheduledBackups scheduledBackups;
-    private final MemberPublisher publication;
     private final ExecutorService profiler;
     private final ExecutorService storeWork;
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
-    private final CompletableFuture<Void> published = new CompletableFuture<>();
 
     /**
      * Opens the data directory, founds, joins or rejoins a cluster, and starts the loops. Clients are not served yet:
@@ -131,12 +143,12 @@ public final class EtcdServer implements AutoCloseable {
         segments = threads.newPool("etcd-segment", 1);
         readers = new FairReads(threads, NanoClock.SYSTEM);
         probes = threads.newPool("etcd-probe", 1);
-        slow = threads.newPool("etcd-slow", 1);
+        fullScans = threads.newPool("etcd-slow", 1);
         backups = threads.newPool("etcd-backup", 1);
         profiler = threads.newPool("etcd-profile", 1);
         storeWork = threads.newPool("etcd-store", STORE_THREADS);
         SecureRandom random = new SecureRandom();
-        instruments = new MetricsBinder(metrics);
+        StorageMeter storageMeter = new StorageMeter(metrics);
 
         flushThread = new DutyThread(threads, "etcd-flush", onFailure);
         houseThread = new DutyThread(threads, "etcd-house", onFailure);
@@ -150,52 +162,35 @@ public final class EtcdServer implements AutoCloseable {
                 config,
                 host.storage(),
                 failure -> onFailure.accept("etcd-flush", failure),
-                instruments,
-                instruments,
-                instruments,
+                storageMeter,
                 segments,
                 new BootstrapServices(peers.queries(), new SystemNames(), network, peerTls::expectName));
+        state = boot.state();
 
         AuditLog audit = openAudit(config, metrics, threads, boot);
-        tracing = Tracing.of(config);
+        tracing = Tracing.of(config, WatchService::notice);
 
         // Connect the parts with each other.
-        core = new MemberCore(
-                config,
-                boot,
-                tokens,
-                random,
-                instruments,
-                metrics.server,
-                new InProcess(network),
-                System.currentTimeMillis());
-        insight = new Insight(config, core, peers, metrics, audit, threads);
-        services =
-                new ClientServices(config, core, insight, peers, metrics, instruments, tracing, readers, slow, backups);
-        oldApi = config.enableV2() ? oldApi(config, metrics, tracing) : null;
-        housekeeping = new Housekeeping(
-                config,
-                core.store,
-                core.cluster,
-                core.status,
-                core.own,
-                core.reads,
-                core.alarms,
-                core.quota,
-                peers.client(),
-                requestLimit(),
-                threads,
-                System.nanoTime());
+        incoming = new IncomingSnapshots(
+                state.identity(),
+                state.snapshots(),
+                config.memberDir().resolve("snap"),
+                config.memberDir(),
+                host.storage()::replacement,
+                storeWork,
+                storageMeter);
+        PasswordHasher hasher = new PasswordHasher(random, config.bcryptCost());
+        MemberMeter meter = new MemberMeter(metrics, state.identity().memberId(), config);
+        core = new MemberCore(config, state, tokens, hasher, meter, new InProcess(network));
+        logins = new Logins(core, hasher, random, threads);
+        administration = new Administration(config, core, peers, metrics, audit, threads);
+        services = new ClientServices(
+                config, core, logins, administration, peers, metrics, meter, tracing, readers, fullScans, backups);
+        v2Api = config.enableV2() ? v2Api(config, metrics, tracing) : null;
         scheduledBackups = scheduledBackups(metrics, random);
-        // A new cluster has no version until its first leader has decided one.
-        publication = new MemberPublisher(
-                boot.identity().clusterId(),
-                MemberPublisher.request(boot.identity().memberId(), config),
-                core.own,
-                () -> core.versionDecided.thenRun(() -> published.complete(null)));
 
         watchdog = watchdog(network, metrics.own);
-        show(new QueueMetrics(metrics.own), network);
+        register(new QueueMetrics(metrics.own), network);
 
         try {
             start();
@@ -216,36 +211,37 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
-    private void show(QueueMetrics queueMetrics, EventLoops network) {
-        core.show(queueMetrics);
-        peers.show(queueMetrics);
-        insight.show(queueMetrics);
-        housekeeping.show(queueMetrics);
-        network.pools().forEach(queueMetrics::follow);
-        queueMetrics.follow("etcd-segment", segments);
-        queueMetrics.follow("etcd-read", readers);
-        queueMetrics.follow("etcd-probe", probes);
-        queueMetrics.follow("etcd-slow", slow);
-        queueMetrics.follow("etcd-backup", backups);
-        queueMetrics.follow("etcd-profile", profiler);
-        queueMetrics.follow("etcd-store", storeWork);
+    private void register(QueueMetrics queueMetrics, EventLoops network) {
+        core.register(queueMetrics);
+        peers.register(queueMetrics);
+        administration.register(queueMetrics);
+        logins.register(queueMetrics);
+        network.pools().forEach(queueMetrics::register);
+        queueMetrics.register("etcd-segment", segments);
+        queueMetrics.register("etcd-read", readers);
+        queueMetrics.register("etcd-probe", probes);
+        queueMetrics.register("etcd-slow", fullScans);
+        queueMetrics.register("etcd-backup", backups);
+        queueMetrics.register("etcd-profile", profiler);
+        queueMetrics.register("etcd-store", storeWork);
     }
 
     /** Starts the threads. Before that, a restarted member compares its data with its peers'. */
     private void start() throws StartException {
-        if (core.apply.appliedIndex() > 0) {
-            housekeeping.checkBeforeServing();
+        if (core.stateMachine().apply().appliedIndex() > 0) {
+            core.housekeeping().checkBeforeServing();
         }
         peers.introduce(boot.introduced());
-        loops.start(core.raftLoop, core.log, core.apply, boot.alone());
+        loops.start(
+                core.raftLoop(), core.replication().log(), core.stateMachine().apply(), state.alone());
         flushThread.start(List.of(core.flushing()));
         houseThread.start(houseDuties());
         watchdogThread.start(List.of(watchdog, core.stallHandOver(this::stalledNanos)));
-        publication.start();
+        core.publish();
     }
 
     private Watchdog watchdog(EventLoops network, CairnMetrics metrics) {
-        LongSupplier storeSteps = core.store.flusher()::longWorkSteps;
+        LongSupplier storeSteps = core.stateMachine().store().flusher()::longWorkSteps;
         List<WatchedLoop> watched = new ArrayList<>(loops.watched(storeSteps));
         watched.add(flushThread.watched().orWhenChanged(storeSteps));
         watched.add(houseThread.watched());
@@ -261,7 +257,9 @@ public final class EtcdServer implements AutoCloseable {
 
     private long stalledNanos(long nowNanos) {
         Watchdog.Stall stall = watchdog.stall();
-        return stall == null ? core.log.busyNanos(nowNanos) : stall.duration().toNanos();
+        return stall == null
+                ? core.replication().log().busyNanos(nowNanos)
+                : stall.duration().toNanos();
     }
 
     private List<Duty> houseDuties() {
@@ -270,26 +268,23 @@ public final class EtcdServer implements AutoCloseable {
         duties.add(PeriodicDuties.every(HOUSEKEEPING_NANOS, now, services.renewals()::doWork));
         duties.add(PeriodicDuties.onlyEvery(
                 TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), now, services.leaderWatch()::look));
-        duties.addAll(insight.duties(now));
-        if (oldApi != null) {
-            duties.add(PeriodicDuties.onlyEvery(SWEEPING_NANOS, now, oldApi::sweep));
+        duties.addAll(administration.duties(now));
+        if (v2Api != null) {
+            duties.add(PeriodicDuties.onlyEvery(SWEEPING_NANOS, now, v2Api::sweep));
         }
-        duties.addAll(housekeeping.duties(houseThread::wake, now));
         if (scheduledBackups != null) {
             duties.add(scheduledBackups);
         }
-        duties.add(PeriodicDuties.onlyEvery(MemberPublisher.RETRY_NANOS, now, publication::retry));
         return duties;
     }
 
     private @Nullable ScheduledBackups scheduledBackups(Metrics metrics, SecureRandom random) {
-        long self = boot.identity().memberId();
         return config.backups()
                 .map(settings -> new ScheduledBackups(
                         settings,
-                        core.store,
-                        boot.identity(),
-                        () -> core.status.leader() == self,
+                        core.stateMachine().store(),
+                        state.identity(),
+                        core.replication()::isLeader,
                         random::nextLong,
                         host.loops().threads().newPool("etcd-fullbackup", 1),
                         host.loops().threads().newPool("etcd-archive", 1),
@@ -299,17 +294,18 @@ public final class EtcdServer implements AutoCloseable {
                 .orElse(null);
     }
 
-    private V2Api oldApi(ServerConfig config, Metrics metrics, Tracing tracing) {
+    private V2Api v2Api(ServerConfig config, Metrics metrics, Tracing tracing) {
+        AdminPages.Users users = logins.forV2();
         AdminPages admin = new AdminPages(
-                core.cluster,
-                core.status,
+                core.replication().cluster(),
+                core.replication().status(),
                 services.reconfiguration(),
                 new AdminPages.Statistics(
                         config.name(), peers.traffic(), new StoreCounters(metrics.server.leaseExpiredTotal::value, () ->
                                 (long) metrics.mvcc.watcherTotal.value())),
-                core.authentication.forV2(),
-                core.reads,
-                core.own,
+                users,
+                core.replication().reads(),
+                core.replication().internalProposer(),
                 Clock.systemDefaultZone());
         return new V2Api(
                 config,
@@ -320,11 +316,12 @@ public final class EtcdServer implements AutoCloseable {
                 readers,
                 services.renewals(),
                 admin,
+                users.requesters(),
                 new SystemClocks(host.skippedNanos()));
     }
 
     private boolean isAlone() {
-        return core.status.isAlone();
+        return core.replication().status().isAlone();
     }
 
     /** The services for the client port. */
@@ -334,13 +331,13 @@ public final class EtcdServer implements AutoCloseable {
 
     /** The v2 API; null if it is not served. */
     @Nullable
-    V2Api oldApi() {
-        return oldApi;
+    V2Api v2Api() {
+        return v2Api;
     }
 
     /** Completes when the member has published its attributes to the cluster and may serve clients. */
     public CompletableFuture<Void> published() {
-        return published;
+        return core.published();
     }
 
     /** Completes when this member has been removed from its cluster. It serves no more requests and must stop. */
@@ -349,16 +346,16 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     public Cluster cluster() {
-        return core.cluster;
+        return core.replication().cluster();
     }
 
     public StatusBoard status() {
-        return core.status;
+        return core.replication().status();
     }
 
     /** Gives access to the Raft core. */
     public RaftGroup raft() {
-        return core.control;
+        return core.replication().control();
     }
 
     /** The loop that makes no progress; null if there is none. */
@@ -378,48 +375,49 @@ public final class EtcdServer implements AutoCloseable {
 
     /** Whether authentication is enabled. */
     boolean authEnabled() {
-        return core.authentication.access().isOn();
+        return core.accessControl().access().isOn();
     }
 
     /** The current users and roles. */
     public AuthSnapshot users() {
-        return core.users.snapshot();
+        return core.accessControl().users().snapshot();
     }
 
     /** Proposes requests with the permissions of root. */
     public Proposer rootProposer() {
-        return new RootProposer(core.own, core.users);
+        return new RootProposer(
+                core.replication().internalProposer(), core.accessControl().users());
     }
 
     /** Lets the election timeout pass at once, unless this member knows a leader. */
     public void campaign() {
-        core.inbox.skipTicks(2 * config.electionTicks() - 1);
+        core.replication().inbox().skipTicks(2 * config.electionTicks() - 1);
     }
 
     public Alarms alarms() {
-        return core.alarms;
+        return core.stateMachine().alarms();
     }
 
     public MvccStore store() {
-        return core.store;
+        return core.stateMachine().store();
     }
 
     public Lessor lessor() {
-        return core.lessor;
+        return core.leases().lessor();
     }
 
     Proposals proposals() {
-        return core.proposals;
+        return core.replication().proposals();
     }
 
     /** The timeout of a request. */
     Duration requestLimit() {
-        return Duration.ofMillis(core.timeoutMillis);
+        return core.replication().requestTimeout();
     }
 
     /** Runs tasks that read the whole store. */
-    ExecutorService slow() {
-        return slow;
+    ExecutorService fullScans() {
+        return fullScans;
     }
 
     /** Handles promotions that other members forward for their clients. */
@@ -433,14 +431,12 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     PeerReports reports() {
-        return insight.reports;
+        return administration.reports;
     }
 
     /** Adds the audit of the v2 API to the pages of the client port. */
     HttpHandler audited(HttpHandler pages) {
-        return oldApi != null && insight.audit.isEnabled()
-                ? new AuditedPages(pages, core.authentication.forV2().requesters(), insight.audit)
-                : pages;
+        return v2Api == null ? pages : v2Api.audited(pages, administration.audit);
     }
 
     /** Creates spans for calls. */
@@ -448,12 +444,8 @@ public final class EtcdServer implements AutoCloseable {
         return tracing;
     }
 
-    MetricsBinder instruments() {
-        return instruments;
-    }
-
     public ReadIndexQueue reads() {
-        return core.reads;
+        return core.replication().reads();
     }
 
     /**
@@ -461,22 +453,24 @@ public final class EtcdServer implements AutoCloseable {
      * of a request.
      */
     public void transferLeadership() {
-        long self = core.cluster.identity().memberId();
-        List<Member> others = core.cluster.view().voters().stream()
+        long self = core.replication().cluster().identity().memberId();
+        List<Member> others = core.replication().cluster().view().voters().stream()
                 .filter(member -> member.id() != self)
                 .toList();
-        if (core.status.leader() != self || others.isEmpty()) {
+        if (core.replication().status().leader() != self || others.isEmpty()) {
             LOG.atInfo()
                     .setMessage(
                             others.isEmpty()
                                     ? "skipped leadership transfer for single voting member cluster"
                                     : "skipped leadership transfer; local server is not leader")
                     .addKeyValue("local-member-id", MemberIdentity.hex(self))
-                    .addKeyValue("current-leader-member-id", MemberIdentity.hex(core.status.leader()))
+                    .addKeyValue(
+                            "current-leader-member-id",
+                            MemberIdentity.hex(core.replication().status().leader()))
                     .log();
             return;
         }
-        Member next = core.peers.longestActive(others);
+        Member next = core.replication().peers().longestActive(others);
         if (next == null) {
             LOG.warn("leadership transfer failed: no other voter is connected");
             return;
@@ -488,9 +482,11 @@ public final class EtcdServer implements AutoCloseable {
                 .addKeyValue("transferee-member-id", MemberIdentity.hex(next.id()))
                 .log();
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        core.control.transferLeadership(
-                next.id(), Completion.of(leader -> done.complete(true), error -> done.complete(false)));
-        boolean moved = done.completeOnTimeout(false, core.timeoutMillis, TimeUnit.MILLISECONDS)
+        core.replication()
+                .control()
+                .transferLeadership(
+                        next.id(), Completion.of(leader -> done.complete(true), error -> done.complete(false)));
+        boolean moved = done.completeOnTimeout(false, requestLimit().toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         (moved ? LOG.atInfo() : LOG.atWarn())
                 .setMessage(moved ? "leadership transfer finished" : "leadership transfer failed")
@@ -501,7 +497,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** Ends the streams that would otherwise keep the client port from closing. */
     public void endStreams() {
-        core.watches.close();
+        core.stateMachine().watches().close();
     }
 
     /**
@@ -509,9 +505,9 @@ public final class EtcdServer implements AutoCloseable {
      * after their grace period.
      */
     public void refuseWaiting() {
-        core.proposals.stop();
-        core.reads.refuse();
-        core.lessor.stop();
+        core.replication().proposals().stop();
+        core.replication().reads().refuse();
+        core.leases().lessor().stop();
     }
 
     /**
@@ -520,31 +516,28 @@ public final class EtcdServer implements AutoCloseable {
      */
     @Override
     public void close() {
-        core.watches.close();
+        core.stateMachine().watches().close();
         watchdogThread.stop();
         houseThread.stop();
-        housekeeping.close();
+        core.housekeeping().close();
         if (scheduledBackups != null) {
             scheduledBackups.close();
         }
 
         peers.close();
         loops.stop();
-        core.proposals.stop();
-        core.control.stop();
-        core.reads.stop();
-        core.lessor.stop();
+        core.stop();
         // Running reads may finish: closing the store waits for them and admits no new ones.
         readers.shutdown();
         probes.shutdown();
-        slow.shutdown();
+        fullScans.shutdown();
         backups.shutdown();
         storeWork.shutdown();
         profiler.shutdownNow();
         tracing.close();
-        insight.close();
-        core.incoming.close();
-        core.authentication.close();
+        administration.close();
+        incoming.close();
+        logins.close();
 
         flushThread.stop();
         segments.shutdown();
@@ -552,9 +545,9 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     private static void closeFiles(Bootstrap.Result boot) {
-        boot.store().close();
+        boot.state().store().close();
         try {
-            boot.wal().close();
+            boot.state().wal().close();
             boot.directory().close();
         } catch (Exception e) {
             LOG.atWarn().setMessage("failed to close the log").setCause(e).log();
@@ -617,20 +610,13 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         @Override
-        public Path walDirectory() {
-            return config.walDir();
+        public long wallClockMillis() {
+            return System.currentTimeMillis();
         }
 
         @Override
-        public IncomingSnapshots incoming(IncomingSnapshots.Listener listener) {
-            return new IncomingSnapshots(
-                    boot.identity(),
-                    boot.snapshots(),
-                    config.memberDir().resolve("snap"),
-                    config.memberDir(),
-                    host.storage()::replacement,
-                    storeWork,
-                    listener);
+        public ReceivedStores receivedStores() {
+            return incoming;
         }
 
         @Override
@@ -644,24 +630,29 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         @Override
-        public Peers connect(Cluster cluster, RaftInbox inbox, SnapshotExchange snapshots) {
+        public Peers connect(Cluster cluster, RaftInbox inbox, LogPins pins) {
+            var outgoing = new OutgoingSnapshots(
+                    state.identity(), state.store(), pins, storeWork, inbox::snapshotLost, NanoClock.SYSTEM);
             return peers.connect(
-                    cluster, inbox, snapshots, () -> !boot.store().quotas().isEmpty());
+                    cluster,
+                    inbox,
+                    new SnapshotExchange(outgoing, incoming),
+                    () -> !state.store().quotas().isEmpty());
         }
 
         @Override
         public VersionMonitor.MemberVersions versions() {
-            return peers.versions(boot.identity().memberId());
+            return peers.versions(state.identity().memberId());
         }
 
         @Override
         public void leaseExpired(long lease, long revision) {
-            insight.leaseExpired(lease, revision);
+            administration.leaseExpired(lease, revision);
         }
 
         @Override
-        public void storeReplaced() {
-            publication.republish();
+        public PeerHashes hashes(Cluster cluster, Duration timeout) {
+            return new PeerHashClient(cluster, peers.client(), timeout);
         }
 
         @Override

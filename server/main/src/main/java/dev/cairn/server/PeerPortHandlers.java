@@ -21,7 +21,7 @@ final class PeerPortHandlers {
                 server.reads(),
                 server.promotion(),
                 () -> cluster.view().downgradeTarget() != null,
-                server.slow());
+                server.fullScans());
         LeaseForwarding leases =
                 new LeaseForwarding(server.lessor(), server.reads(), server.proposals(), server.requestLimit());
         Router router = pages.router(leases, () -> versions(cluster));

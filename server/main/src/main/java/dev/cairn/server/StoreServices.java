@@ -1,9 +1,11 @@
 package dev.cairn.server;
 
+import dev.cairn.member.MemberCore;
 import dev.cairn.server.access.Access;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.metrics.Metrics;
+import dev.cairn.server.peer.PeerLinks;
 import dev.cairn.server.rpc.KvService;
 import dev.cairn.server.rpc.LeaseService;
 import dev.cairn.server.rpc.WatchService;
@@ -27,28 +29,32 @@ record StoreServices(ServerServiceDefinition kv, ServerServiceDefinition watch, 
             Proposer proposer) {
         return new StoreServices(
                 new KvService(
-                                core.store,
+                                core.stateMachine().store(),
                                 proposer,
-                                core.reads,
-                                core.admission,
+                                core.replication().reads(),
+                                core.stateMachine().admission(),
                                 access,
-                                core.headers,
+                                core.stateMachine().headers(),
                                 readers,
                                 config.maxTxnOps(),
                                 config.maxRequestBytes())
                         .bind(),
-                new WatchService(core.watches, access, metrics.server, metrics.network.serverStreamFailuresTotal)
+                new WatchService(
+                                core.stateMachine().watches(),
+                                access,
+                                metrics.server,
+                                metrics.network.serverStreamFailuresTotal)
                         .bind(),
                 new LeaseService(
-                                core.lessor,
-                                core.renewals,
-                                peers.leases(core),
+                                core.leases().lessor(),
+                                core.leases().renewals(),
+                                peers.leases(core.replication(), core.leases().lessor()),
                                 proposer,
-                                core.reads,
-                                core.admission,
-                                core.headers,
+                                core.replication().reads(),
+                                core.stateMachine().admission(),
+                                core.stateMachine().headers(),
                                 access,
-                                core.ids::next,
+                                core.replication()::nextId,
                                 readers)
                         .bind());
     }

@@ -1,23 +1,31 @@
 package dev.cairn.server;
 
+import dev.cairn.member.MemberCore;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.server.access.Access;
 import dev.cairn.server.access.Credentials;
 import dev.cairn.server.api.Proposer;
+import dev.cairn.server.audit.AuditLog;
 import dev.cairn.server.concurrency.LocalCalls;
 import dev.cairn.server.concurrency.MemberCalls;
 import dev.cairn.server.concurrency.Renewals;
 import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.metrics.Metrics;
+import dev.cairn.server.peer.PeerLinks;
 import dev.cairn.server.rpc.Caller;
+import dev.cairn.server.rpc.CallerProposer;
+import dev.cairn.server.rpc.TracedProposer;
 import dev.cairn.server.thread.FairReads;
 import dev.cairn.server.tracing.Tracing;
 import dev.cairn.v2.Clocks;
 import dev.cairn.v2.Layout;
 import dev.cairn.v2.V3Store;
 import dev.cairn.v2.admin.AdminPages;
+import dev.cairn.v2.admin.AuditedPages;
+import dev.cairn.v2.admin.Requesters;
 import dev.cairn.v2.http.ExpiredDirectorySweeper;
 import dev.cairn.v2.http.KeyPages;
 import dev.cairn.v2.http.MemberV3Store;
@@ -40,6 +48,7 @@ final class V2Api {
     private final LocalCalls.Services services;
     private final KeyPages pages;
     private final AdminPages admin;
+    private final Requesters requesters;
     private final ExpiredDirectorySweeper sweeper;
 
     V2Api(
@@ -51,21 +60,29 @@ final class V2Api {
             FairReads readers,
             Renewals renewals,
             AdminPages admin,
+            Requesters requesters,
             Clocks clocks) {
         this.core = core;
         this.admin = admin;
+        this.requesters = requesters;
         this.readers = readers;
-        Access asRoot = core.authentication.rootAccess();
-        Proposer proposer = tracing.traced(core.authentication.rootCallerProposer(asRoot));
+        Access asRoot = core.accessControl().rootAccess();
+        Proposer proposer =
+                TracedProposer.of(tracing, new CallerProposer(core.replication().internalProposer(), asRoot));
         StoreServices store = StoreServices.of(config, core, peers, metrics, readers, asRoot, proposer);
         services = new LocalCalls.Services(List.of(store.kv(), store.watch(), store.lease()), renewals);
         pages = new KeyPages(
-                Long.toHexString(core.headers.clusterId()),
-                core.authentication.keyAccess(),
+                Long.toHexString(core.stateMachine().headers().clusterId()),
+                (request, asked) -> requesters.permits(request, asked.recursive()),
                 admin.operations(),
                 this::v3,
                 clocks);
         sweeper = new ExpiredDirectorySweeper(this::mayHaveToSweep, () -> v3(readers), clocks);
+    }
+
+    /** Adds the audit of the v2 API to a handler. */
+    HttpHandler audited(HttpHandler handler, AuditLog audit) {
+        return audit.isEnabled() ? new AuditedPages(handler, requesters, audit) : handler;
     }
 
     void addTo(Router router) {
@@ -82,7 +99,7 @@ final class V2Api {
 
     private boolean mayHaveToSweep() {
         try {
-            return core.status.leader() == core.cluster.identity().memberId() && core.store.holdsAny(EXPIRING);
+            return core.replication().isLeader() && core.stateMachine().store().holdsAny(EXPIRING);
         } catch (KvException e) {
             // The revision was just compacted. The next call comes soon.
             return false;
@@ -94,6 +111,6 @@ final class V2Api {
         Credentials root = new Credentials(ROOT_TOKEN, null, executor);
         MemberCalls[] calls = new MemberCalls[1];
         Caller.inContext(root).run(() -> calls[0] = services.ofCurrentCaller());
-        return new MemberV3Store(calls[0], core.status, executor, readers);
+        return new MemberV3Store(calls[0], core.replication().status(), executor, readers);
     }
 }

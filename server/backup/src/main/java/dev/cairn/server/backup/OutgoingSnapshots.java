@@ -55,7 +55,7 @@ public final class OutgoingSnapshots {
     private final Executor executor;
     private final LongConsumer onLost;
 
-    private NanoClock clock = NanoClock.SYSTEM;
+    private final NanoClock clock;
 
     /** The members that are being sent a snapshot. */
     private final Set<Long> inFlight = ConcurrentHashMap.newKeySet();
@@ -65,17 +65,18 @@ public final class OutgoingSnapshots {
      * @param onLost receives the member of a snapshot that failed before it was passed to the transport
      */
     public OutgoingSnapshots(
-            MemberIdentity identity, MvccStore store, LogPins holds, Executor executor, LongConsumer onLost) {
+            MemberIdentity identity,
+            MvccStore store,
+            LogPins holds,
+            Executor executor,
+            LongConsumer onLost,
+            NanoClock clock) {
+        this.clock = clock;
         this.identity = identity;
         this.store = store;
         this.holds = holds;
         this.executor = executor;
         this.onLost = onLost;
-    }
-
-    /** Sets the clock. Call before any other method. */
-    public void useClock(NanoClock newClock) {
-        clock = newClock;
     }
 
     /**

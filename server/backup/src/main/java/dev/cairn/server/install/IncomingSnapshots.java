@@ -19,6 +19,7 @@ import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.server.apply.Alarms;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.snapshot.ReceivedStores;
 import dev.cairn.wal.SnapStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * until the core has accepted their message. Beyond that the oldest is deleted, and is imported again from its file if
  * it is needed after all.
  */
-public final class IncomingSnapshots implements AutoCloseable {
+public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
     private static final int PREPARED_MAX = 2;
 
@@ -114,18 +115,6 @@ public final class IncomingSnapshots implements AutoCloseable {
         this.snap = snap;
         this.staging = new StagingStores(member, stores);
         this.listener = listener;
-    }
-
-    /** Receives events about received databases; must not block. */
-    public interface Listener {
-        /** Ignores all events. */
-        Listener NONE = new Listener() {};
-
-        /** A database has been synced. */
-        default void databaseSynced(long nanos) {}
-
-        /** A database has been received, is durable and has passed the checks. */
-        default void databaseSaved(long nanos) {}
     }
 
     /** Starts to receive a database. */
@@ -270,7 +259,8 @@ public final class IncomingSnapshots implements AutoCloseable {
      *
      * @throws IOException when there is no such store and it cannot be imported again
      */
-    StoreReplacement take(SnapshotMetadata metadata) throws IOException {
+    @Override
+    public StoreReplacement take(SnapshotMetadata metadata) throws IOException {
         Prepared found;
         List<Prepared> superfluous;
         synchronized (prepared) {
@@ -295,6 +285,7 @@ public final class IncomingSnapshots implements AutoCloseable {
      * An entry has been applied, so the core no longer accepts snapshots up to its index. Apply loop only; does not
      * block.
      */
+    @Override
     public void onApplied(long index) {
         if (index < leastPrepared) {
             return;
@@ -317,7 +308,8 @@ public final class IncomingSnapshots implements AutoCloseable {
     }
 
     /** The store durably includes this entry, so databases up to it are no longer needed. */
-    void installed(long index) throws IOException {
+    @Override
+    public void installed(long index) throws IOException {
         files.purgeDatabases(index + 1);
     }
 

@@ -13,6 +13,7 @@ import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.snapshot.ReceivedStores;
 import dev.cairn.wal.SnapStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -49,7 +50,7 @@ class IncomingSnapshotsTest {
                 member,
                 path -> StoreOptions.lmdb(path, 0),
                 Runnable::run,
-                IncomingSnapshots.Listener.NONE);
+                ReceivedStores.Listener.NONE);
     }
 
     private static SnapshotMetadata place(long index, long term) {

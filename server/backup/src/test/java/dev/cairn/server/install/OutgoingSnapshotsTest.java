@@ -19,6 +19,7 @@ import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.ConfStateFormat;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.thread.NanoClock;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ class OutgoingSnapshotsTest {
     private final List<Long> lost = new ArrayList<>();
     private final List<SnapshotSource> sent = new ArrayList<>();
     private final OutgoingSnapshots outgoing =
-            new OutgoingSnapshots(identity, store, new LogPins(), jobs::add, lost::add);
+            new OutgoingSnapshots(identity, store, new LogPins(), jobs::add, lost::add, NanoClock.SYSTEM);
     private long index;
 
     @BeforeEach

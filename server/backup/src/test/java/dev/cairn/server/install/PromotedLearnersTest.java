@@ -18,6 +18,7 @@ import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.snapshot.ReceivedStores;
 import dev.cairn.server.testing.Samples;
 import dev.cairn.wal.SnapStore;
 import java.io.IOException;
@@ -72,7 +73,7 @@ class PromotedLearnersTest {
                 directory,
                 path -> StoreOptions.lmdb(path, 0),
                 Runnable::run,
-                IncomingSnapshots.Listener.NONE)) {
+                ReceivedStores.Listener.NONE)) {
             SnapshotSink sink = incoming.receive(Message.builder(MessageType.SNAP)
                     .snapshot(new Snapshot(ByteString.EMPTY, place))
                     .build());

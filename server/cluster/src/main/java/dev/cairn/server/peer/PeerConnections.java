@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Connects the loops with the peer transport: sends the Raft loop's messages, delivers received messages to its inbox,
  * and adds and removes peers as membership changes are applied.
  *
- * <p>Thread-safe and non-blocking, except for {@link #follow}, which only the apply loop calls once the loops run.
+ * <p>Thread-safe and non-blocking, except for {@link #connectTo}, which only the apply loop calls once the loops run.
  */
 public final class PeerConnections implements PeerSender, PeerActivity, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
@@ -41,7 +41,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
     private final AppendTraffic traffic;
     private final QuotaFence fence;
     private final PeerTransport transport;
-    /** The URLs of each peer in the transport. Confined to {@link #follow}. */
+    /** The URLs of each peer in the transport. Confined to {@link #connectTo}. */
     private final Map<Long, List<String>> known = new HashMap<>();
 
     /**
@@ -81,7 +81,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
     }
 
     /** Connects to exactly the other members in this view from now on. */
-    public void follow(Cluster.View view) {
+    public void connectTo(Cluster.View view) {
         long self = cluster.identity().memberId();
         for (Long id : List.copyOf(known.keySet())) {
             if (view.member(id) == null) {
@@ -124,7 +124,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
                     plain = new ArrayList<>(messages);
                     plain.removeIf(other -> other.type() == MessageType.SNAP);
                 }
-                snapshots.send(message, transport::sendSnapshot);
+                snapshots.outgoing().send(message, transport::sendSnapshot);
             }
         }
         if (!plain.isEmpty()) {
@@ -215,7 +215,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
 
         @Override
         public SnapshotSink receiveSnapshot(Message message) throws IOException {
-            return snapshots.sink(message);
+            return snapshots.incoming().receive(message);
         }
 
         @Override

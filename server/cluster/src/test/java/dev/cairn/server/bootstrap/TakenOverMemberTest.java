@@ -2,7 +2,6 @@ package dev.cairn.server.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.mvcc.StoreMeter;
 import dev.cairn.raft.message.IdSet;
 import dev.cairn.server.backup.DatabaseFile;
 import dev.cairn.server.backup.TableSource;
@@ -13,9 +12,10 @@ import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.directory.EtcdExport;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
+import dev.cairn.server.meter.StorageMeter;
+import dev.cairn.server.metrics.Metrics;
+import dev.cairn.server.recovery.DiskStorage;
 import dev.cairn.server.testing.Samples;
-import dev.cairn.wal.SnapListener;
-import dev.cairn.wal.WalListener;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,16 +59,14 @@ class TakenOverMemberTest {
                 config,
                 new DiskStorage(config),
                 failure -> {},
-                StoreMeter.NONE,
-                WalListener.NONE,
-                SnapListener.NONE,
+                new StorageMeter(new Metrics()),
                 Runnable::run,
                 new BootstrapServices(null, null, null, name -> {}));
     }
 
     private static void stop(Bootstrap.Result started) throws Exception {
-        started.wal().close();
-        started.store().close();
+        started.state().wal().close();
+        started.state().store().close();
         started.directory().close();
     }
 
@@ -77,9 +75,11 @@ class TakenOverMemberTest {
         unpack("promoted-learners");
         for (int i = 0; i < 2; i++) {
             Bootstrap.Result started = start();
-            assertThat(started.raftStorage().initialState().confState().voters())
+            assertThat(started.state().raftStorage().initialState().confState().voters())
                     .isEqualTo(VOTERS);
-            assertThat(new Cluster(started.identity(), started.store()).view().voters())
+            assertThat(new Cluster(started.state().identity(), started.state().store())
+                            .view()
+                            .voters())
                     .hasSize(3);
             stop(started);
         }
@@ -118,7 +118,9 @@ class TakenOverMemberTest {
         Samples.unpack("moved-member.snap", member.resolve("snap/0000000000000002-000000000000000c.snap"));
         for (int i = 0; i < 2; i++) {
             Bootstrap.Result started = start();
-            assertThat(new Cluster(started.identity(), started.store()).view().members())
+            assertThat(new Cluster(started.state().identity(), started.state().store())
+                            .view()
+                            .members())
                     .flatExtracting(Member::peerUrls)
                     .containsExactly("http://127.0.0.1:2391");
             stop(started);

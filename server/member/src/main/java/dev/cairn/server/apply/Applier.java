@@ -71,12 +71,12 @@ public final class Applier {
     private final Lessor lessor;
     private final ClusterChanges cluster;
     private final Alarms alarms;
-    private final Quota quota;
+    private final BackendQuota quota;
     private final AuthApplier auth;
     private final LongFunction<@Nullable Completion<MessageLite>> proposers;
     private final Runnable raiseNoSpace;
     private final ApplyMeter meter;
-    private NanoClock clock = NanoClock.SYSTEM;
+    private final NanoClock clock;
 
     /**
      * @param proposers returns the completion of the request with this ID; null when it was not proposed here
@@ -88,11 +88,13 @@ public final class Applier {
             Lessor lessor,
             ClusterChanges cluster,
             Alarms alarms,
-            Quota quota,
+            BackendQuota quota,
             AuthApplier auth,
             LongFunction<@Nullable Completion<MessageLite>> proposers,
             Runnable raiseNoSpace,
-            ApplyMeter meter) {
+            ApplyMeter meter,
+            NanoClock clock) {
+        this.clock = clock;
         this.store = store;
         this.lessor = lessor;
         this.cluster = cluster;
@@ -102,11 +104,6 @@ public final class Applier {
         this.proposers = proposers;
         this.raiseNoSpace = raiseNoSpace;
         this.meter = meter;
-    }
-
-    /** Sets the clock for leases. Call before the apply loop runs. */
-    public void useClock(NanoClock newClock) {
-        clock = newClock;
     }
 
     /**
@@ -199,7 +196,7 @@ public final class Applier {
                         || request.hasLeaseRevoke())) {
             return EtcdError.CORRUPT;
         }
-        if (alarms.isActive(AlarmType.NOSPACE) && Quota.isLimited(request)) {
+        if (alarms.isActive(AlarmType.NOSPACE) && BackendQuota.isLimited(request)) {
             return EtcdError.NO_SPACE;
         }
         return null;
@@ -209,17 +206,17 @@ public final class Applier {
     private @Nullable MessageLite carryOut(
             InternalRaftRequest request, long index, @Nullable Completion<MessageLite> proposer)
             throws KvException, LeaseException, AuthException {
-        boolean isRead = proposer != null && !proposer.isAbandoned();
+        boolean wantsResponse = proposer != null && !proposer.isAbandoned();
         if (request.hasPut()) {
-            return isRead ? store.put(request.getPut()) : store.putWithoutResponse(request.getPut());
+            return wantsResponse ? store.put(request.getPut()) : store.putWithoutResponse(request.getPut());
         }
         if (request.hasTxn()) {
-            return isRead
+            return wantsResponse
                     ? requireFit(store.txn(request.getTxn(), KEPT_BYTES_MAX, DeferredResponse::of))
                     : store.txnWithoutResponse(request.getTxn());
         }
         if (request.hasDeleteRange()) {
-            return isRead
+            return wantsResponse
                     ? requireFit(store.deleteRange(request.getDeleteRange(), KEPT_BYTES_MAX, DeferredResponse::of))
                     : store.deleteRangeWithoutResponse(request.getDeleteRange());
         }

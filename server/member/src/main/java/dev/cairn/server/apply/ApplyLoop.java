@@ -10,9 +10,8 @@ import dev.cairn.server.thread.QueueView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Applies committed entries in log order. Fed by the Raft loop; confined to its own thread. Blocks while
@@ -45,22 +44,24 @@ public final class ApplyLoop implements Duty {
     private final EntryListener onEntry;
     private final Mailbox<Message> inbox;
     private final BiConsumer<Message, List<ConfChange>> onApplied;
-    private volatile long appliedIndex;
+    private final Installation installation;
+    private final AtomicLong appliedIndex;
 
     /** Whether more keys are to be attached when there is no other work, and the time of the last turn. */
     private boolean attaching;
 
     private long nowNanos;
-    private @Nullable Installation installation;
-    private Consumer<Message> onInstalled = message -> {};
 
     /** Replaces the store with that of a snapshot. Called on the apply loop. */
     public interface Installation {
         void install(Snapshot snapshot) throws IOException;
+
+        /** The snapshot of this append is installed, and readers see its index. */
+        default void installed(Message append) {}
     }
 
     /**
-     * @param appliedIndex the last entry that the store already holds
+     * @param appliedIndex holds the last entry in the store; only this loop advances it
      * @param onEntry receives each entry once it is applied
      * @param onApplied receives each batch once all of it is applied, with the configuration changes that the core has
      *     to apply
@@ -68,24 +69,17 @@ public final class ApplyLoop implements Duty {
      */
     public ApplyLoop(
             Applier applier,
-            long appliedIndex,
+            AtomicLong appliedIndex,
             EntryListener onEntry,
             BiConsumer<Message, List<ConfChange>> onApplied,
+            Installation installation,
             Runnable wake) {
+        this.installation = installation;
         this.applier = applier;
         this.onEntry = onEntry;
         this.appliedIndex = appliedIndex;
         this.onApplied = onApplied;
         this.inbox = new Mailbox<>(QUEUED_MAX, Long.MAX_VALUE, message -> 1, wake);
-    }
-
-    /**
-     * Sets the component that replaces the store, and the listener for its completion. Required where snapshots can be
-     * received; call before the loop runs.
-     */
-    public void installBy(Installation newInstallation, Consumer<Message> whenInstalled) {
-        installation = newInstallation;
-        onInstalled = whenInstalled;
     }
 
     /** Installs the snapshot of the message, after everything that was submitted before. Raft loop only. */
@@ -100,18 +94,14 @@ public final class ApplyLoop implements Duty {
 
     /** The last entry whose effects are visible to readers. Any thread. */
     public long appliedIndex() {
-        return appliedIndex;
+        return appliedIndex.get();
     }
 
     private void install(Message message, Snapshot snapshot) throws IOException {
-        Installation installer = installation;
-        if (installer == null) {
-            throw new IllegalStateException("received a snapshot, but no installer is set");
-        }
-        installer.install(snapshot);
-        appliedIndex = snapshot.metadata().index();
+        installation.install(snapshot);
+        appliedIndex.set(snapshot.metadata().index());
         onEntry.applied(snapshot.metadata().index(), snapshot.metadata().term());
-        onInstalled.accept(message);
+        installation.installed(message);
     }
 
     @Override
@@ -140,7 +130,7 @@ public final class ApplyLoop implements Duty {
             }
             List<ConfChange> confChanges = List.of();
             for (Entry entry : batch.entries()) {
-                if (entry.index() <= appliedIndex) {
+                if (entry.index() <= appliedIndex.get()) {
                     continue;
                 }
                 ConfChange change = applier.apply(entry);
@@ -148,7 +138,7 @@ public final class ApplyLoop implements Duty {
                     confChanges = confChanges.isEmpty() ? new ArrayList<>() : confChanges;
                     confChanges.add(change);
                 }
-                appliedIndex = entry.index();
+                appliedIndex.set(entry.index());
                 onEntry.applied(entry.index(), entry.term());
                 work++;
             }

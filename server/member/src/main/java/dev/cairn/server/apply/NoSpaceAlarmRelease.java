@@ -29,7 +29,7 @@ public final class NoSpaceAlarmRelease implements Duty {
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long BELOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final Quota quota;
+    private final BackendQuota quota;
     private final Alarms alarms;
     private final Proposer proposer;
     private final long memberId;
@@ -47,7 +47,12 @@ public final class NoSpaceAlarmRelease implements Duty {
 
     /** @param leading whether this member is the leader */
     public NoSpaceAlarmRelease(
-            Quota quota, Alarms alarms, Proposer proposer, long memberId, BooleanSupplier leading, long nowNanos) {
+            BackendQuota quota,
+            Alarms alarms,
+            Proposer proposer,
+            long memberId,
+            BooleanSupplier leading,
+            long nowNanos) {
         this.quota = quota;
         this.alarms = alarms;
         this.proposer = proposer;

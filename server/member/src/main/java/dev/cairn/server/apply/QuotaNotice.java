@@ -17,7 +17,7 @@ public final class QuotaNotice {
     private QuotaNotice() {}
 
     /** @param isDefault whether the operator has set no limit */
-    public static void write(Quota quota, boolean isDefault) {
+    public static void write(BackendQuota quota, boolean isDefault) {
         long bytes = quota.limitBytes();
         if (bytes < 0) {
             LOG.atInfo()

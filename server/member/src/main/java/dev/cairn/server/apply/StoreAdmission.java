@@ -20,14 +20,14 @@ import org.slf4j.LoggerFactory;
 public final class StoreAdmission implements WriteAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(StoreAdmission.class);
 
-    private final Quota quota;
+    private final BackendQuota quota;
     private final LeaseMemory leases;
     private final Alarms alarms;
     private final Proposer proposer;
     private final long memberId;
     private final AtomicBoolean raising = new AtomicBoolean();
 
-    public StoreAdmission(Quota quota, LeaseMemory leases, Alarms alarms, Proposer proposer, long memberId) {
+    public StoreAdmission(BackendQuota quota, LeaseMemory leases, Alarms alarms, Proposer proposer, long memberId) {
         this.quota = quota;
         this.leases = leases;
         this.alarms = alarms;

@@ -62,7 +62,7 @@ public final class LeaseRole implements Duty {
     }
 
     /** This member is not the leader. Raft loop. */
-    public void follow() {
+    public void stepDown() {
         leadingTerm = NO_TERM;
         wake.run();
     }

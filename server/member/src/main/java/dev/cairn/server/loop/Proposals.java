@@ -90,7 +90,7 @@ public final class Proposals implements Proposer {
     private final Lane small;
     private final Lane large;
     private final ConcurrentHashMap<Long, Proposal> inFlight = new ConcurrentHashMap<>();
-    private NanoClock clock = NanoClock.SYSTEM;
+    private final NanoClock clock;
     private volatile boolean stopped;
 
     /**
@@ -99,7 +99,15 @@ public final class Proposals implements Proposer {
      * @param wake wakes the Raft loop
      */
     public Proposals(RequestIds ids, StatusBoard status, long requestBytesMax, long timeoutMillis, Runnable wake) {
-        this(ids, status, requestBytesMax, timeoutMillis, false, new TimeoutCause(status, 0, since -> true), wake);
+        this(
+                ids,
+                status,
+                requestBytesMax,
+                timeoutMillis,
+                false,
+                new TimeoutCause(status, 0, since -> true),
+                wake,
+                NanoClock.SYSTEM);
     }
 
     /**
@@ -116,7 +124,9 @@ public final class Proposals implements Proposer {
             long timeoutMillis,
             boolean revocationsFirst,
             TimeoutCause timeoutCause,
-            Runnable wake) {
+            Runnable wake,
+            NanoClock clock) {
+        this.clock = clock;
         this.revocationsFirst = revocationsFirst;
         this.timeoutCause = timeoutCause;
         this.ids = ids;
@@ -125,11 +135,6 @@ public final class Proposals implements Proposer {
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         this.small = new Lane(QUEUED_BYTES_MAX, wake);
         this.large = new Lane(LARGE_QUEUED_BYTES_MAX, wake);
-    }
-
-    /** Sets the clock for deadlines. Call before the Raft loop runs. */
-    public void useClock(NanoClock newClock) {
-        clock = newClock;
     }
 
     @Override

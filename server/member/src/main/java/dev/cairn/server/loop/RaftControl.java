@@ -78,14 +78,21 @@ public final class RaftControl implements RaftGroup, ChangeListener {
 
     private final List<Transfer> transfers = new ArrayList<>();
     private volatile boolean stopped;
-    private NanoClock clock = NanoClock.SYSTEM;
+    private final NanoClock clock;
 
     /**
      * @param timeoutMillis how long a request may wait
      * @param onRemoved runs on the apply loop when this member has been removed from the cluster; must not block
      * @param wake wakes the Raft loop
      */
-    public RaftControl(RequestIds ids, StatusBoard status, long timeoutMillis, Runnable onRemoved, Runnable wake) {
+    public RaftControl(
+            RequestIds ids,
+            StatusBoard status,
+            long timeoutMillis,
+            Runnable onRemoved,
+            Runnable wake,
+            NanoClock clock) {
+        this.clock = clock;
         this.ids = ids;
         this.status = status;
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
@@ -93,11 +100,6 @@ public final class RaftControl implements RaftGroup, ChangeListener {
         newChanges = new Mailbox<>(WAITING_MAX, Long.MAX_VALUE, change -> 1, wake);
         newLooks = new Mailbox<>(WAITING_MAX, Long.MAX_VALUE, look -> 1, wake);
         newTransfers = new Mailbox<>(WAITING_MAX, Long.MAX_VALUE, transfer -> 1, wake);
-    }
-
-    /** Sets the clock for deadlines. Call before the Raft loop runs. */
-    public void useClock(NanoClock newClock) {
-        clock = newClock;
     }
 
     @Override

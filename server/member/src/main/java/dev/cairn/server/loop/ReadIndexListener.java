@@ -6,7 +6,7 @@ public interface ReadIndexListener {
     ReadIndexListener NONE = new ReadIndexListener() {};
 
     /** A round has timed out. */
-    default void slow() {}
+    default void retried() {}
 
     /** A round was lost because the leader changed. */
     default void failed() {}

@@ -52,7 +52,7 @@ public final class ReadIndexQueue implements ReadGate {
     private ByteString roundContext = ByteString.EMPTY;
     private long roundAskedNanos;
     private volatile boolean stopped;
-    private NanoClock clock = NanoClock.SYSTEM;
+    private final NanoClock clock;
 
     /**
      * @param timeoutMillis how long a read may wait
@@ -66,7 +66,9 @@ public final class ReadIndexQueue implements ReadGate {
             long timeoutMillis,
             Supplier<Executor> readExecutor,
             ReadIndexListener listener,
-            Runnable wake) {
+            Runnable wake,
+            NanoClock clock) {
+        this.clock = clock;
         this.status = status;
         this.ids = ids;
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
@@ -83,11 +85,6 @@ public final class ReadIndexQueue implements ReadGate {
         if (inRound.isEmpty()) {
             wake.run();
         }
-    }
-
-    /** Sets the clock for deadlines. Call before the Raft loop runs. */
-    public void useClock(NanoClock newClock) {
-        clock = newClock;
     }
 
     @Override
@@ -194,7 +191,7 @@ public final class ReadIndexQueue implements ReadGate {
                     .setMessage("timed out waiting for read index response (local node might have slow network)")
                     .addKeyValue("timeout", timeoutNanos / NANOS_PER_MILLI + "ms")
                     .log();
-            listener.slow();
+            listener.retried();
             fail(inRound, EtcdError.TIMEOUT);
             inRound = List.of();
         }

@@ -15,23 +15,14 @@ public final class StatusBoard implements MemberStatus {
     private volatile boolean learner;
     private volatile boolean soloLeader;
     private volatile boolean alone = true;
-    private volatile LongSupplier appliedIndex;
+    private final LongSupplier appliedIndex;
     private volatile long leaderSinceNanos;
     private volatile boolean hasHadLeader;
-    private NanoClock clock = NanoClock.SYSTEM;
+    private final NanoClock clock;
 
-    public StatusBoard(long appliedIndexAtStart) {
-        this.appliedIndex = () -> appliedIndexAtStart;
-    }
-
-    /** Sets the source of the applied index, once the apply loop exists. */
-    public void followApplied(LongSupplier source) {
-        appliedIndex = source;
-    }
-
-    /** Sets the clock for timestamps. Call before the Raft loop runs. */
-    public void useClock(NanoClock newClock) {
-        clock = newClock;
+    public StatusBoard(LongSupplier appliedIndex, NanoClock clock) {
+        this.clock = clock;
+        this.appliedIndex = appliedIndex;
     }
 
     @Override

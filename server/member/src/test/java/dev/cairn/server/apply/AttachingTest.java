@@ -21,7 +21,9 @@ import dev.cairn.server.loop.RequestIds;
 import dev.cairn.server.loop.StatusBoard;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.thread.NanoClock;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,13 +70,25 @@ class AttachingTest {
         lessor = lessor(store);
         lessor.restore();
         store.setLeases(lessor);
-        RaftControl control = new RaftControl(new RequestIds(1, 0), new StatusBoard(0), 1000, () -> {}, () -> {});
+        RaftControl control = new RaftControl(
+                new RequestIds(1, 0),
+                new StatusBoard(() -> 0, NanoClock.SYSTEM),
+                1000,
+                () -> {},
+                () -> {},
+                NanoClock.SYSTEM);
         Applier applier = PlainApplier.of(
                 store,
                 lessor,
                 new ClusterChanges(new Cluster(new MemberIdentity(1, 1), store), 1, control, () -> {}),
                 id -> null);
-        loop = new ApplyLoop(applier, index, (applied, term) -> {}, (batch, changes) -> {}, () -> {});
+        loop = new ApplyLoop(
+                applier,
+                new AtomicLong(index),
+                (applied, term) -> {},
+                (batch, changes) -> {},
+                snapshot -> {},
+                () -> {});
     }
 
     private static Lessor lessor(MvccStore store) {

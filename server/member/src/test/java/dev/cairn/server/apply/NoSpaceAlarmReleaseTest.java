@@ -37,11 +37,11 @@ class NoSpaceAlarmReleaseTest {
     private long inUse;
     private boolean leading = true;
     private long second;
-    private Quota quota = new Quota(LIMIT, () -> inUse);
+    private BackendQuota quota = new BackendQuota(LIMIT, () -> inUse);
     private NoSpaceAlarmRelease release = release(LIMIT);
 
     private NoSpaceAlarmRelease release(long limit) {
-        quota = new Quota(limit, () -> inUse);
+        quota = new BackendQuota(limit, () -> inUse);
         return new NoSpaceAlarmRelease(quota, alarms, this::propose, SELF, () -> leading, 0);
     }
 

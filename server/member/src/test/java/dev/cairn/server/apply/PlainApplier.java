@@ -11,6 +11,7 @@ import dev.cairn.mvcc.MvccStore;
 import dev.cairn.server.access.TokenProviders;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.metrics.Metrics;
+import dev.cairn.server.thread.NanoClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongFunction;
@@ -46,10 +47,11 @@ public final class PlainApplier {
                 lessor,
                 cluster,
                 new Alarms(store),
-                new Quota(-1, () -> 0),
+                new BackendQuota(-1, () -> 0),
                 auth,
                 proposers,
                 () -> {},
-                new ApplyMeter(new Metrics().server, Duration.ofSeconds(1)));
+                new ApplyMeter(new Metrics().server, Duration.ofSeconds(1)),
+                NanoClock.SYSTEM);
     }
 }

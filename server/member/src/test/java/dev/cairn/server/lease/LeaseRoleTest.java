@@ -48,7 +48,7 @@ class LeaseRoleTest {
         role.lead(4);
         role.applied(4);
         role.doWork(0);
-        role.follow();
+        role.stepDown();
         assertThat(renewal()).as("before the lessor is demoted").isEqualTo(Renewal.State.NOT_PRIMARY);
         role.doWork(0);
         assertThat(renewal()).isEqualTo(Renewal.State.NOT_PRIMARY);
@@ -66,7 +66,7 @@ class LeaseRoleTest {
         role.lead(4);
         role.applied(4);
         role.doWork(0);
-        role.follow();
+        role.stepDown();
         role.lead(6);
         role.doWork(0);
         assertThat(renewal())

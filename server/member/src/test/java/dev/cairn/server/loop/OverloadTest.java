@@ -34,6 +34,7 @@ import dev.cairn.server.membership.MemberFormat;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.testing.LogInMemory;
 import dev.cairn.server.thread.DutyThread;
+import dev.cairn.server.thread.NanoClock;
 import dev.cairn.threads.ThreadOwner;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
@@ -53,6 +54,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -81,6 +83,8 @@ class OverloadTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
+    private final AtomicLong appliedIndex = new AtomicLong();
+
     @TempDir
     private Path directory;
 
@@ -94,7 +98,7 @@ class OverloadTest {
     private final DutyThread thread =
             new DutyThread(new ThreadOwner(), "overload", (name, cause) -> failure.set(cause));
     private final ExecutorService clients = Executors.newFixedThreadPool(CLIENT_THREADS);
-    private final StatusBoard status = new StatusBoard(0);
+    private final StatusBoard status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
     private MvccStore store;
     private WalWriter wal;
     private Proposals proposals;
@@ -123,17 +127,23 @@ class OverloadTest {
         RequestIds ids = new RequestIds(MEMBER, 0);
         proposals = new Proposals(ids, status, 1 << 20, TIMEOUT_MILLIS, thread::wake);
         ReadIndexQueue reads = new ReadIndexQueue(
-                status, ids, TIMEOUT_MILLIS, () -> Runnable::run, ReadIndexListener.NONE, thread::wake);
+                status,
+                ids,
+                TIMEOUT_MILLIS,
+                () -> Runnable::run,
+                ReadIndexListener.NONE,
+                thread::wake,
+                NanoClock.SYSTEM);
         RaftInbox inbox = new RaftInbox(thread::wake);
         LogLoop log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, thread::wake);
-        RaftControl control = new RaftControl(ids, status, TIMEOUT_MILLIS, () -> {}, thread::wake);
+        RaftControl control = new RaftControl(ids, status, TIMEOUT_MILLIS, () -> {}, thread::wake, NanoClock.SYSTEM);
         Applier applier = PlainApplier.of(
                 store,
                 lessor,
                 new ClusterChanges(new Cluster(new MemberIdentity(1, MEMBER), store), 1, control, () -> {}),
                 proposals::settle);
-        ApplyLoop apply = new ApplyLoop(applier, 0, (index, term) -> {}, inbox::applied, thread::wake);
-        status.followApplied(apply::appliedIndex);
+        ApplyLoop apply =
+                new ApplyLoop(applier, appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, thread::wake);
         RaftNode core = new RaftNode(RaftConfig.builder()
                 .id(MEMBER)
                 .storage(storage)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.thread.NanoClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,13 +22,19 @@ class ReadIndexQueueTest {
     private static final long TIMEOUT_MILLIS = 7000;
     private static final int QUEUED_MAX = 20_000;
 
-    private final StatusBoard status = new StatusBoard(0);
+    private final StatusBoard status = new StatusBoard(() -> 0, NanoClock.SYSTEM);
     private final List<Long> granted = new ArrayList<>();
     private final List<EtcdError> errors = new ArrayList<>();
     private int wakes;
     private Executor executor = Runnable::run;
     private final ReadIndexQueue reads = new ReadIndexQueue(
-            status, new RequestIds(1, 0), TIMEOUT_MILLIS, () -> executor, ReadIndexListener.NONE, this::wake);
+            status,
+            new RequestIds(1, 0),
+            TIMEOUT_MILLIS,
+            () -> executor,
+            ReadIndexListener.NONE,
+            this::wake,
+            NanoClock.SYSTEM);
     private final long now = System.nanoTime();
 
     @Test

@@ -28,6 +28,7 @@ import dev.cairn.server.apply.ClusterChanges;
 import dev.cairn.server.apply.PlainApplier;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.thread.NanoClock;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
@@ -39,6 +40,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,6 +63,8 @@ class SlowPartsTest {
     private static final int MANY = 5_000;
 
     private static final ByteString SMALL = put("v");
+
+    private final AtomicLong appliedIndex = new AtomicLong(1);
 
     @TempDir
     private Path directory;
@@ -91,21 +95,20 @@ class SlowPartsTest {
         store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, now);
         store.setLeases(lessor);
-        StatusBoard status = new StatusBoard(1);
+        StatusBoard status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
         RequestIds ids = new RequestIds(MEMBER, 0);
         Proposals proposals = new Proposals(ids, status, 1 << 20, 7000, () -> {});
-        ReadIndexQueue reads =
-                new ReadIndexQueue(status, ids, 7000, () -> Runnable::run, ReadIndexListener.NONE, () -> {});
+        ReadIndexQueue reads = new ReadIndexQueue(
+                status, ids, 7000, () -> Runnable::run, ReadIndexListener.NONE, () -> {}, NanoClock.SYSTEM);
         inbox = new RaftInbox(() -> {});
         log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, () -> {});
-        RaftControl control = new RaftControl(ids, status, 7000, () -> {}, () -> {});
+        RaftControl control = new RaftControl(ids, status, 7000, () -> {}, () -> {}, NanoClock.SYSTEM);
         Applier applier = PlainApplier.of(
                 store,
                 lessor,
                 new ClusterChanges(new Cluster(new MemberIdentity(1, MEMBER), store), 1, control, () -> {}),
                 proposals::settle);
-        apply = new ApplyLoop(applier, 1, (index, term) -> {}, inbox::applied, () -> {});
-        status.followApplied(apply::appliedIndex);
+        apply = new ApplyLoop(applier, appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, () -> {});
         RaftNode core = new RaftNode(RaftConfig.builder()
                 .id(MEMBER)
                 .storage(storage)

@@ -34,6 +34,7 @@ import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberFormat;
 import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.thread.NanoClock;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
@@ -44,6 +45,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,8 @@ class SoleVoterTest {
     private static final long TIMEOUT_MILLIS = 7000;
     private static final long OTHER = 9;
     private static final long RETAINED = 500;
+
+    private final AtomicLong appliedIndex = new AtomicLong();
 
     @TempDir
     private Path directory;
@@ -110,17 +114,17 @@ class SoleVoterTest {
         cluster = new Cluster(new MemberIdentity(1, MEMBER), store);
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, now);
         store.setLeases(lessor);
-        status = new StatusBoard(0);
+        status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
         RequestIds ids = new RequestIds(MEMBER, 0);
         proposals = new Proposals(ids, status, 1 << 20, TIMEOUT_MILLIS, () -> {});
-        reads = new ReadIndexQueue(status, ids, TIMEOUT_MILLIS, () -> Runnable::run, ReadIndexListener.NONE, () -> {});
+        reads = new ReadIndexQueue(
+                status, ids, TIMEOUT_MILLIS, () -> Runnable::run, ReadIndexListener.NONE, () -> {}, NanoClock.SYSTEM);
         inbox = new RaftInbox(() -> {});
         log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, () -> {});
-        control = new RaftControl(ids, status, TIMEOUT_MILLIS, () -> {}, () -> {});
+        control = new RaftControl(ids, status, TIMEOUT_MILLIS, () -> {}, () -> {}, NanoClock.SYSTEM);
         Applier applier =
                 PlainApplier.of(store, lessor, new ClusterChanges(cluster, 1, control, () -> {}), proposals::settle);
-        apply = new ApplyLoop(applier, 0, (index, term) -> {}, inbox::applied, () -> {});
-        status.followApplied(apply::appliedIndex);
+        apply = new ApplyLoop(applier, appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, () -> {});
         RaftNode core = new RaftNode(RaftConfig.builder()
                 .id(MEMBER)
                 .storage(storage)

@@ -45,6 +45,7 @@ import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.Proposer;
+import dev.cairn.server.api.ResponseHeaders;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;

@@ -14,6 +14,7 @@ import dev.cairn.proto.etcdserverpb.MemberUpdateResponse;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.ReadGate;
+import dev.cairn.server.api.ResponseHeaders;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.Promotion;

@@ -16,6 +16,7 @@ import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.LeaderLessor;
 import dev.cairn.server.api.LeaseRenewals;
 import dev.cairn.server.api.Proposer;
+import dev.cairn.server.api.ResponseHeaders;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;

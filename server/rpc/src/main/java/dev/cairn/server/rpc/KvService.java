@@ -24,6 +24,7 @@ import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.QuotaEntry;
 import dev.cairn.server.api.ReadGate;
+import dev.cairn.server.api.ResponseHeaders;
 import dev.cairn.server.api.WriteAdmission;
 import dev.cairn.server.thread.FairReads;
 import io.grpc.MethodDescriptor;

@@ -29,6 +29,7 @@ import dev.cairn.server.api.LeaderLessor;
 import dev.cairn.server.api.LeaseRenewals;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.ReadGate;
+import dev.cairn.server.api.ResponseHeaders;
 import dev.cairn.server.api.WriteAdmission;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;

@@ -29,8 +29,9 @@ import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.EtcdVersion;
 import dev.cairn.server.api.MemberStatus;
 import dev.cairn.server.api.Proposer;
+import dev.cairn.server.api.ResponseHeaders;
 import dev.cairn.server.apply.Alarms;
-import dev.cairn.server.apply.Quota;
+import dev.cairn.server.apply.BackendQuota;
 import dev.cairn.server.backup.SnapshotStreams;
 import dev.cairn.server.defragment.Defragmentation;
 import dev.cairn.server.membership.Cluster;
@@ -58,7 +59,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private final Proposer proposer;
     private final MemberStatus status;
     private final Alarms alarms;
-    private final Quota quota;
+    private final BackendQuota quota;
     private final Cluster cluster;
     private final LeadershipTransfer leadership;
     private final Downgrades downgrades;
@@ -72,7 +73,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             Proposer proposer,
             MemberStatus status,
             Alarms alarms,
-            Quota quota,
+            BackendQuota quota,
             Cluster cluster,
             LeadershipTransfer leadership,
             Downgrades downgrades,

@@ -6,6 +6,7 @@ import dev.cairn.mvcc.RangeReader;
 import dev.cairn.mvcc.RangeResult;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.ResponseHeaders;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

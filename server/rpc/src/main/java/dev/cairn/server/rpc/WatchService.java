@@ -1,10 +1,12 @@
 package dev.cairn.server.rpc;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.server.access.Access;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
@@ -22,6 +24,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code etcdserverpb.Watch}: connects each client's stream with the watch hub. A stream is confined to the event loop
@@ -184,6 +187,18 @@ public final class WatchService {
         private void release() {
             ended = true;
             stream.close();
+        }
+    }
+
+    /** The response that this service sends as the message, if it has no events; otherwise null. */
+    public static @Nullable WatchResponse notice(Object message) {
+        if (!(message instanceof EncodedResponse encoded) || encoded.events() > 0) {
+            return null;
+        }
+        try {
+            return WatchResponse.parseFrom(encoded.toByteString());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("cannot decode an encoded watch response", e);
         }
     }
 }

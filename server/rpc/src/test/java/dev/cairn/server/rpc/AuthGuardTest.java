@@ -17,6 +17,7 @@ import dev.cairn.server.access.Access;
 import dev.cairn.server.access.AppliedIndexWaits;
 import dev.cairn.server.access.TokenProviders;
 import dev.cairn.server.loop.StatusBoard;
+import dev.cairn.server.thread.NanoClock;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 class AuthGuardTest {
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-    private final StatusBoard status = new StatusBoard(0);
+    private final StatusBoard status = new StatusBoard(() -> 0, NanoClock.SYSTEM);
     private final LeaseKeys noLeases = new LeaseKeys() {
         @Override
         public List<ByteString> attachedKeys(long lease) {

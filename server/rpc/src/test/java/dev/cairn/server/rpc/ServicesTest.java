@@ -40,8 +40,9 @@ import dev.cairn.server.api.LeaderLessor;
 import dev.cairn.server.api.LeaseRenewals;
 import dev.cairn.server.api.MemberStatus;
 import dev.cairn.server.api.ReadGate;
+import dev.cairn.server.api.ResponseHeaders;
 import dev.cairn.server.apply.Alarms;
-import dev.cairn.server.apply.Quota;
+import dev.cairn.server.apply.BackendQuota;
 import dev.cairn.server.backup.SnapshotStreams;
 import dev.cairn.server.loop.StatusBoard;
 import dev.cairn.server.membership.Cluster;
@@ -51,6 +52,7 @@ import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.membership.PeerActivity;
 import dev.cairn.server.membership.RaftGroup;
 import dev.cairn.server.membership.Reconfiguration;
+import dev.cairn.server.thread.NanoClock;
 import dev.cairn.server.version.Downgrades;
 import io.grpc.BindableService;
 import java.time.Clock;
@@ -143,7 +145,7 @@ class ServicesTest {
                 (request, completion) -> completion.fail(EtcdError.TIMEOUT),
                 status,
                 new Alarms(store),
-                new Quota(-1, () -> 0),
+                new BackendQuota(-1, () -> 0),
                 cluster,
                 new LeadershipTransfer(cluster, status, new Group()),
                 new Downgrades(cluster, reads, (request, completion) -> completion.fail(EtcdError.TIMEOUT)),
@@ -186,7 +188,7 @@ class ServicesTest {
     private LeaseService leases(Lessor lessor) {
         return new LeaseService(
                 lessor,
-                new LeaseRenewals(lessor, new StatusBoard(0), reads, System::nanoTime),
+                new LeaseRenewals(lessor, new StatusBoard(() -> 0, NanoClock.SYSTEM), reads, System::nanoTime),
                 new Leader(),
                 (request, completion) -> completion.fail(EtcdError.TIMEOUT),
                 reads,

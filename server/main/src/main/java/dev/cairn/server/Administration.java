@@ -1,0 +1,130 @@
+package dev.cairn.server;
+
+import dev.cairn.member.MemberCore;
+import dev.cairn.proto.cairnpb.MemberReport;
+import dev.cairn.proto.cairnpb.ReportRequest;
+import dev.cairn.proto.cairnpb.Sample;
+import dev.cairn.proto.etcdserverpb.AlarmMember;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.server.accounting.PrefixMonitor;
+import dev.cairn.server.accounting.Timeline;
+import dev.cairn.server.api.EtcdVersion;
+import dev.cairn.server.audit.AuditLog;
+import dev.cairn.server.audit.AuditRecord;
+import dev.cairn.server.config.AuditSettings;
+import dev.cairn.server.config.Release;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.meter.QueueMetrics;
+import dev.cairn.server.metrics.BackupMetrics;
+import dev.cairn.server.metrics.Metrics;
+import dev.cairn.server.peer.PeerLinks;
+import dev.cairn.server.peer.PeerReports;
+import dev.cairn.server.rpc.AdminService;
+import dev.cairn.server.thread.Duty;
+import dev.cairn.server.thread.PeriodicDuties;
+import dev.cairn.threads.ThreadOwner;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Connects accounting, audit and reports with a member. Created and closed by one thread; its parts are thread-safe.
+ */
+final class Administration implements AutoCloseable {
+    private static final int QUEUED_READS_MAX = 64;
+    private static final int AUTHORS_MAX = 1000;
+
+    final AuditLog audit;
+    final PeerReports reports;
+    final AdminService service;
+
+    private final MemberCore core;
+    private final Metrics metrics;
+    private final Timeline timeline;
+    private final PrefixMonitor monitor;
+
+    // Apart from the threads for ranges, so that no client waits for a person who looks around.
+    private final ExecutorService pages;
+    private final ExecutorService scans;
+
+    /** @param audit closed with this object */
+    Administration(
+            ServerConfig config,
+            MemberCore core,
+            PeerLinks peers,
+            Metrics metrics,
+            AuditLog audit,
+            ThreadOwner threads) {
+        this.core = core;
+        this.metrics = metrics;
+        this.audit = audit;
+        pages = threads.newPool("etcd-browse", 1, QUEUED_READS_MAX);
+        scans = threads.newPool("etcd-usage", 1, QUEUED_READS_MAX);
+        timeline = new Timeline(metrics);
+        monitor = new PrefixMonitor(core.stateMachine().store(), config.accountingPrefixes(), metrics.prefixes, scans);
+        reports = new PeerReports(core.replication().cluster(), peers.client(), this::report);
+        var local = new AdminService.Local(
+                core.replication().cluster().identity().memberId(),
+                config.name(),
+                core.stateMachine().store(),
+                core.replication().status(),
+                core.replication().internalProposer(),
+                core.accessControl().access());
+        service = new AdminService(local, reports, audit.recent(), timeline, pages, scans);
+    }
+
+    List<Duty> duties(long nowNanos) {
+        return List.of(
+                PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor),
+                PeriodicDuties.onlyEvery(Timeline.INTERVAL.toNanos(), nowNanos, timeline));
+    }
+
+    void register(QueueMetrics queueMetrics) {
+        queueMetrics.register("etcd-browse", pages);
+        queueMetrics.register("etcd-usage", scans);
+    }
+
+    void leaseExpired(long lease, long revision) {
+        var action = new AuditRecord.Action(AuditSettings.Kind.WRITE, "LeaseExpiry", List.of(), "", lease);
+        audit.add(
+                new AuditRecord(System.currentTimeMillis(), AuditRecord.Client.SERVER, action, "OK", revision, false));
+    }
+
+    private MemberReport report(ReportRequest request) {
+        MemberReport.Builder report = MemberReport.newBuilder()
+                .setId(core.replication().cluster().identity().memberId())
+                .setRelease(Release.ownVersion())
+                .setVersion(EtcdVersion.SERVER)
+                .setAppliedIndex(core.replication().status().appliedIndex())
+                .setDbBytes(core.stateMachine().store().totalSize())
+                .setDbBytesInUse(core.stateMachine().store().sizeInUse())
+                .setDbQuotaBytes(core.stateMachine().quota().limitBytes());
+        timeline.samples().stream()
+                .mapToLong(Sample::getSyncMicros)
+                .filter(micros -> micros > 0)
+                .forEachOrdered(report::setSyncMicros);
+        for (AlarmMember alarm : core.stateMachine().alarms().list(AlarmType.NONE)) {
+            report.addAlarms(alarm.getAlarm() + " of member " + Long.toHexString(alarm.getMemberID()));
+        }
+        request.getAuthorRevisionsList().stream()
+                .limit(AUTHORS_MAX)
+                .forEach(revision -> audit.recent().authorOf(revision).ifPresent(report::addAuthors));
+        BackupMetrics backups = metrics.scheduledBackups();
+        if (backups != null) {
+            report.getBackupsBuilder()
+                    .setLastSuccessSeconds((long) backups.lastSuccessSeconds.value())
+                    .setLastBytes((long) backups.lastBytes.value())
+                    .setLastRevision((long) backups.lastRevision.value())
+                    .setArchiveRevision((long) backups.archiveRevision.value())
+                    .setFailing(backups.fullFailing.value() + backups.archiveFailing.value() > 0);
+        }
+        return report.build();
+    }
+
+    @Override
+    public void close() {
+        pages.shutdown();
+        scans.shutdown();
+        audit.close();
+    }
+}

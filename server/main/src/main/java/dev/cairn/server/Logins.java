@@ -1,0 +1,69 @@
+package dev.cairn.server;
+
+import dev.cairn.auth.password.PasswordHasher;
+import dev.cairn.auth.password.PasswordVerifier;
+import dev.cairn.member.AccessControl;
+import dev.cairn.member.MemberCore;
+import dev.cairn.server.api.Proposer;
+import dev.cairn.server.meter.QueueMetrics;
+import dev.cairn.server.rpc.AuthService;
+import dev.cairn.server.rpc.PasswordLogin;
+import dev.cairn.server.rpc.TracedProposer;
+import dev.cairn.server.tracing.Tracing;
+import dev.cairn.threads.ThreadOwner;
+import dev.cairn.v2.admin.AdminPages;
+import dev.cairn.v2.admin.Requesters;
+import java.security.SecureRandom;
+import java.util.concurrent.ExecutorService;
+
+/** Checks and hashes passwords for the services. Created by one thread; the parts that it returns are thread-safe. */
+final class Logins implements AutoCloseable {
+    /** The number of users who can log in repeatedly without their password being hashed again. */
+    private static final int REMEMBERED_PASSWORDS_MAX = 1000;
+
+    private final MemberCore core;
+    private final PasswordHasher hasher;
+    private final PasswordVerifier verifier;
+
+    /** Hashing takes tens of milliseconds by design. Half of the cores stay free for all other work. */
+    private final ExecutorService passwords;
+
+    Logins(MemberCore core, PasswordHasher hasher, SecureRandom random, ThreadOwner threads) {
+        this.core = core;
+        this.hasher = hasher;
+        passwords = threads.newPool(
+                "etcd-password", Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+        verifier = new PasswordVerifier(passwords, hasher, random, REMEMBERED_PASSWORDS_MAX);
+    }
+
+    /** @param asCaller proposes as the user who makes the call */
+    AuthService service(Tracing tracing, Proposer asCaller) {
+        AccessControl control = core.accessControl();
+        PasswordLogin login = new PasswordLogin(
+                control.users(),
+                control.tokens(),
+                verifier,
+                passwords,
+                core.replication().reads(),
+                TracedProposer.of(tracing, core.replication().internalProposer()));
+        return new AuthService(
+                asCaller, login, hasher, passwords, core.stateMachine().headers());
+    }
+
+    /** The parts that the v2 API needs for users. */
+    AdminPages.Users forV2() {
+        AccessControl control = core.accessControl();
+        Requesters requesters = new Requesters(control.users(), control.access(), verifier);
+        return new AdminPages.Users(control.users(), requesters, hasher, passwords);
+    }
+
+    void register(QueueMetrics queueMetrics) {
+        queueMetrics.register("etcd-password", passwords);
+    }
+
+    /** Accepts no more passwords. */
+    @Override
+    public void close() {
+        passwords.shutdown();
+    }
+}

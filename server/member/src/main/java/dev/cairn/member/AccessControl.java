@@ -1,0 +1,98 @@
+package dev.cairn.member;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.LeaseKeys;
+import dev.cairn.auth.RequestAuthorizer;
+import dev.cairn.lease.Lessor;
+import dev.cairn.mvcc.MvccStore;
+import dev.cairn.server.access.Access;
+import dev.cairn.server.access.AppliedIndexWaits;
+import dev.cairn.server.access.RootTokens;
+import dev.cairn.server.access.TokenProvider;
+import dev.cairn.server.api.AttachedKeys;
+import dev.cairn.server.api.MemberStatus;
+import dev.cairn.server.apply.AuthApplier;
+import dev.cairn.server.config.ServerConfig;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The users of a member, and the checks of their permissions. The parts that it returns are thread-safe. */
+public final class AccessControl {
+    private final AuthStore users;
+    private final TokenProvider tokens;
+    private final Lessor lessor;
+    private final MemberStatus status;
+    private final RequestAuthorizer authorizer;
+    private final AppliedIndexWaits waits;
+    private final Access access;
+
+    AccessControl(ServerConfig config, AuthStore users, TokenProvider tokens, Lessor lessor, Replication replication) {
+        this.users = users;
+        this.tokens = tokens;
+        this.lessor = lessor;
+        status = replication.status();
+        authorizer = authorizer(() -> {});
+        waits = new AppliedIndexWaits(status, replication.requestTimeout().toMillis());
+        access = access(tokens, config.clientCertAuth());
+    }
+
+    /** @param before attaches the keys to their leases, if the caller is allowed to do that */
+    private RequestAuthorizer authorizer(Runnable before) {
+        return new RequestAuthorizer(new LeaseKeys() {
+            @Override
+            public @Nullable List<ByteString> attachedKeys(long lease) {
+                before.run();
+                return lessor.attachedKeys(lease);
+            }
+
+            @Override
+            public long[] leases() {
+                return lessor.unsortedLeases();
+            }
+        });
+    }
+
+    private Access access(TokenProvider provider, boolean byCertificate) {
+        return new Access(users, provider, authorizer, status, waits, AttachedKeys.of(lessor), byCertificate);
+    }
+
+    public AuthStore users() {
+        return users;
+    }
+
+    public TokenProvider tokens() {
+        return tokens;
+    }
+
+    /** For the calls of clients. */
+    public Access access() {
+        return access;
+    }
+
+    /** For calls that this process makes as root after its own permission check. */
+    public Access rootAccess() {
+        return access(new RootTokens(), false);
+    }
+
+    /** The revision of users and permissions. */
+    public long revision() {
+        return users.snapshot().revision();
+    }
+
+    AuthApplier applier(MvccStore store) {
+        // The apply loop cannot wait until keys are attached to their leases, so it attaches them first: every member
+        // must decide alike on this entry and on those after it.
+        return new AuthApplier(users, authorizer(store::attachAll), tokens, store::currentRevision);
+    }
+
+    /** Called on the apply loop after an entry has been applied. */
+    void applied(long index) {
+        waits.applied(index);
+    }
+
+    /** Fails calls that have waited too long, and removes expired tokens. A periodic duty. */
+    int doWork(long nowNanos) {
+        return waits.doWork(nowNanos) + tokens.doWork(nowNanos);
+    }
+}

@@ -1,0 +1,171 @@
+package dev.cairn.member;
+
+import dev.cairn.mvcc.MvccStore;
+import dev.cairn.proto.etcdserverpb.AlarmRequest;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.server.api.Completion;
+import dev.cairn.server.api.Proposer;
+import dev.cairn.server.api.StartException;
+import dev.cairn.server.apply.NoSpaceAlarmRelease;
+import dev.cairn.server.compact.PeriodicCompaction;
+import dev.cairn.server.compact.RevisionCompaction;
+import dev.cairn.server.config.FeatureGate;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.corruption.CorruptionCheck;
+import dev.cairn.server.corruption.CorruptionDuty;
+import dev.cairn.server.corruption.OwnHashes;
+import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.meter.QueueMetrics;
+import dev.cairn.server.thread.Duty;
+import dev.cairn.server.version.VersionMonitor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Periodic tasks of the leader: the cluster's version, automatic compaction, corruption checks, and clearing the NOSPACE
+ * alarm. Created and closed by the thread that starts the server; the duties run on the housekeeping thread.
+ */
+public final class Housekeeping implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
+
+    private final ServerConfig config;
+    private final MvccStore store;
+    private final Proposer proposer;
+    private final Runnable wake;
+    private final VersionMonitor versions;
+    private final NoSpaceAlarmRelease alarmRelease;
+    private final CorruptionCheck check;
+    private final long memberId;
+    private final BooleanSupplier leading;
+    private final ExecutorService checks;
+
+    Housekeeping(
+            ServerConfig config, Replication replication, StateMachine stateMachine, MemberEnvironment environment) {
+        long now = environment.clock().nanos();
+        Duration timeout = replication.requestTimeout();
+        this.config = config;
+        checks = environment.threads().newPool("etcd-check", 1);
+        wake = environment::wakeHouse;
+        store = stateMachine.store();
+        proposer = replication.internalProposer();
+        memberId = replication.memberId();
+        leading = replication::isLeader;
+        versions = new VersionMonitor(
+                replication.cluster(),
+                replication.status(),
+                proposer,
+                environment.versions(),
+                config.downgradeCheckTime().toNanos(),
+                now);
+        alarmRelease =
+                new NoSpaceAlarmRelease(stateMachine.quota(), stateMachine.alarms(), proposer, memberId, leading, now);
+        check = new CorruptionCheck(
+                memberId,
+                timeout,
+                OwnHashes.of(store),
+                environment.hashes(replication.cluster(), timeout),
+                replication.reads(),
+                this::raiseCorrupt);
+    }
+
+    /** This member has become the leader. Raft loop. */
+    void elected() {
+        versions.elected();
+    }
+
+    /**
+     * Compares a restarted member with its peers if the configuration asks for it. Must run before any thread changes
+     * the store.
+     *
+     * @throws StartException when the member's data differs
+     */
+    public void checkBeforeServing() throws StartException {
+        if (!config.isEnabled(FeatureGate.INITIAL_CORRUPT_CHECK)) {
+            return;
+        }
+        try {
+            check.initial();
+        } catch (CorruptionCheck.CheckException e) {
+            LOG.atError()
+                    .setMessage("checkInitialHashKV failed")
+                    .addKeyValue("error", e.getMessage())
+                    .log();
+            throw new StartException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** Adds the queue of corruption checks to the metrics. */
+    void register(QueueMetrics queueMetrics) {
+        queueMetrics.register("etcd-check", checks);
+    }
+
+    List<Duty> duties(long nowNanos) {
+        List<Duty> duties = new ArrayList<>();
+        duties.add(versions);
+        duties.add(alarmRelease);
+        addCompaction(duties, nowNanos);
+        Duration period = config.corruptCheckTime();
+        if (!period.isZero()) {
+            LOG.atInfo()
+                    .setMessage("enabled corruption checking")
+                    .addKeyValue("local-member-id", MemberIdentity.hex(memberId))
+                    .addKeyValue("interval", period)
+                    .log();
+            duties.add(new CorruptionDuty(period, leading, check::periodic, checks, nowNanos));
+        }
+        if (config.isEnabled(FeatureGate.COMPACT_HASH_CHECK)) {
+            duties.add(new CorruptionDuty(
+                    config.compactHashCheckTime(), leading, check::compareCompactionHashes, checks, nowNanos));
+        }
+        return duties;
+    }
+
+    private void addCompaction(List<Duty> duties, long nowNanos) {
+        switch (config.autoCompactionMode()) {
+            case PERIODIC -> {
+                Duration period = config.autoCompactionPeriod();
+                if (!period.isZero() && !period.isNegative()) {
+                    duties.add(
+                            new PeriodicCompaction(period, store::currentRevision, leading, proposer, wake, nowNanos));
+                }
+            }
+            case REVISION -> {
+                long retention = config.autoCompactionRevisions();
+                if (retention > 0) {
+                    duties.add(new RevisionCompaction(
+                            retention, store::currentRevision, leading, proposer, wake, nowNanos));
+                }
+            }
+        }
+    }
+
+    private void raiseCorrupt(long wrongMember) {
+        AlarmRequest raise = AlarmRequest.newBuilder()
+                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                .setMemberID(wrongMember)
+                .setAlarm(AlarmType.CORRUPT)
+                .build();
+        // The alarm is logged when it is applied. After a failure the next check finds the same difference again.
+        proposer.propose(
+                InternalRaftRequest.newBuilder().setAlarm(raise),
+                Completion.of(
+                        response -> {},
+                        error -> LOG.atWarn()
+                                .setMessage("failed to raise the CORRUPT alarm")
+                                .addKeyValue("member-id", MemberIdentity.hex(wrongMember))
+                                .addKeyValue("error", error.message())
+                                .log()));
+    }
+
+    /** Interrupts running checks and starts no more. */
+    @Override
+    public void close() {
+        checks.shutdownNow();
+    }
+}

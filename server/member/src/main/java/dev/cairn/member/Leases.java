@@ -1,0 +1,81 @@
+package dev.cairn.member;
+
+import dev.cairn.auth.AuthStore;
+import dev.cairn.lease.Lessor;
+import dev.cairn.lease.LessorOptions;
+import dev.cairn.mvcc.MvccStore;
+import dev.cairn.server.access.RootProposer;
+import dev.cairn.server.api.LeaseRenewals;
+import dev.cairn.server.apply.LeaseMemory;
+import dev.cairn.server.config.FeatureGate;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.lease.LeaseExpiry;
+import dev.cairn.server.lease.LeaseRole;
+import dev.cairn.server.meter.MemberMeter;
+import dev.cairn.server.thread.NanoClock;
+import java.util.concurrent.TimeUnit;
+
+/** The leases of a member: their table, their expiry while it leads, and their renewal. The parts are thread-safe. */
+public final class Leases {
+    private final Lessor lessor;
+    private final LeaseRole role;
+    private final LeaseMemory memory;
+    private final LeaseRenewals renewals;
+
+    /** Loads the leases of the store. */
+    Leases(
+            ServerConfig config,
+            MvccStore store,
+            AuthStore users,
+            Replication replication,
+            MemberMeter meter,
+            MemberEnvironment environment) {
+        NanoClock clock = environment.clock();
+        LeaseExpiry expiry = new LeaseExpiry(
+                new RootProposer(replication.internalProposer(), users),
+                replication.reads(),
+                replication::isLeader,
+                this::promotedTerm,
+                environment::wakeHouse,
+                clock,
+                lease -> {
+                    meter.server().leaseExpiredTotal.increment();
+                    environment.leaseExpired(lease, store.currentRevision());
+                });
+        lessor = new Lessor(store, options(config), expiry, meter, environment::skippedNanos, clock.nanos());
+        lessor.restore();
+        role = new LeaseRole(
+                lessor, TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), environment::wakeHouse);
+        store.setLeases(lessor);
+        memory = LeaseMemory.ofHeap(lessor);
+        renewals = new LeaseRenewals(lessor, replication.status(), replication.reads(), clock);
+    }
+
+    private static LessorOptions options(ServerConfig config) {
+        LessorOptions options =
+                LessorOptions.forElection(config.electionTicks(), (int) config.heartbeatIntervalMillis());
+        return config.isEnabled(FeatureGate.LEASE_CHECKPOINT)
+                ? options.withCheckpointInterval(LessorOptions.DEFAULT_CHECKPOINT_INTERVAL_SECONDS)
+                : options;
+    }
+
+    private long promotedTerm() {
+        return role.promotedTerm();
+    }
+
+    public Lessor lessor() {
+        return lessor;
+    }
+
+    public LeaseRenewals renewals() {
+        return renewals;
+    }
+
+    LeaseRole role() {
+        return role;
+    }
+
+    LeaseMemory memory() {
+        return memory;
+    }
+}

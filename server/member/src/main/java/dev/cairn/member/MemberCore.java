@@ -1,0 +1,253 @@
+package dev.cairn.member;
+
+import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.password.PasswordHasher;
+import dev.cairn.raft.RaftConfig;
+import dev.cairn.raft.RaftNode;
+import dev.cairn.raft.RaftRole;
+import dev.cairn.server.access.TokenProvider;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.loop.ElectionTickAdvance;
+import dev.cairn.server.loop.LeaderChangeLog;
+import dev.cairn.server.loop.RaftLoop;
+import dev.cairn.server.loop.Slf4jRaftLogger;
+import dev.cairn.server.loop.StallHandOver;
+import dev.cairn.server.membership.Cluster;
+import dev.cairn.server.membership.ClusterListener;
+import dev.cairn.server.meter.MemberMeter;
+import dev.cairn.server.meter.QueueMetrics;
+import dev.cairn.server.thread.Duty;
+import dev.cairn.server.thread.NanoClock;
+import dev.cairn.server.thread.PeriodicDuties;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One member without sockets and threads: its parts, and the Raft loop that connects them. Nothing is started here. The
+ * creator must run {@link #raftLoop}, {@link Replication#log} and {@link StateMachine#apply}, together or each on its own
+ * thread, {@link #flushing} on another thread, {@link #duties} on the housekeeping thread, and {@link #stallHandOver} on
+ * a thread that never blocks.
+ *
+ * <p>Created by one thread; the parts document their own threading rules. It does not own the {@link RecoveredState}.
+ */
+public final class MemberCore {
+    /** The maximum size of a message between members, and of a batch to apply. */
+    private static final long MESSAGE_BYTES_MAX = 1 << 20;
+
+    private static final long WATCHES_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long TOKENS_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long FLUSH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private final ServerConfig config;
+    private final NanoClock clock;
+    private final MemberMeter meter;
+    private final Replication replication;
+    private final Leases leases;
+    private final AccessControl access;
+    private final StateMachine stateMachine;
+    private final Housekeeping housekeeping;
+    private final MemberPublisher publisher;
+    private final LeaderChangeLog leaderLog;
+    private final RaftNode raft;
+    private final RaftLoop raftLoop;
+    private final CompletableFuture<Void> versionDecided = new CompletableFuture<>();
+    private final CompletableFuture<Void> published = new CompletableFuture<>();
+
+    public MemberCore(
+            ServerConfig config,
+            RecoveredState state,
+            TokenProvider tokens,
+            PasswordHasher hasher,
+            MemberMeter meter,
+            MemberEnvironment environment) {
+        this.config = config;
+        this.meter = meter;
+        clock = environment.clock();
+        AtomicLong appliedIndex = new AtomicLong(state.store().appliedState().index());
+        AuthStore users = new AuthStore(state.store(), hasher::hash, tokens.users());
+        users.restore();
+
+        replication = new Replication(config, state, appliedIndex::get, meter, environment);
+        leases = new Leases(config, state.store(), users, replication, meter, environment);
+        access = new AccessControl(config, users, tokens, leases.lessor(), replication);
+        // A new cluster has no version until its first leader has decided one.
+        publisher = new MemberPublisher(
+                state.identity().clusterId(),
+                MemberPublisher.request(replication.memberId(), config),
+                replication.internalProposer(),
+                () -> versionDecided.thenRun(() -> published.complete(null)));
+        var neighbours = new StateMachine.Neighbours(replication, leases, access, publisher);
+        stateMachine = new StateMachine(config, state, appliedIndex, neighbours, meter, environment);
+        housekeeping = new Housekeeping(config, replication, stateMachine, environment);
+
+        leaderLog = new LeaderChangeLog(replication.memberId());
+        // Must be set before the Raft core can send messages to members.
+        replication.cluster().setListener(new MembershipChanges());
+        raft = raftNode(state, appliedIndex.get(), environment);
+        raftLoop = raftLoop(state);
+
+        meter.bind(replication.status(), replication.proposals(), stateMachine.quota(), access::revision);
+        meter.bind(state.store(), stateMachine.watches());
+    }
+
+    private RaftNode raftNode(RecoveredState state, long appliedIndex, MemberEnvironment environment) {
+        return new RaftNode(RaftConfig.builder()
+                .id(replication.memberId())
+                .storage(state.raftStorage())
+                .applied(appliedIndex)
+                .electionTicks(config.electionTicks())
+                .asyncStorageWrites(true)
+                .maxSizePerMessage(MESSAGE_BYTES_MAX)
+                .preVote(config.preVote())
+                .randomBelow(bound -> (int) environment.randomBelow(bound))
+                .logger(new Slf4jRaftLogger())
+                .build());
+    }
+
+    private RaftLoop raftLoop(RecoveredState state) {
+        return new RaftLoop(
+                replication.memberId(),
+                raft,
+                state.raftStorage(),
+                new RaftLoop.Parts(
+                        replication.status(),
+                        replication.inbox(),
+                        replication.proposals(),
+                        replication.control(),
+                        replication.reads(),
+                        replication.log(),
+                        stateMachine.apply(),
+                        replication.peers(),
+                        this::onRole),
+                config.heartbeatIntervalMillis(),
+                config.snapshotCatchupEntries(),
+                replication.pins(),
+                clock.nanos());
+    }
+
+    public Replication replication() {
+        return replication;
+    }
+
+    public StateMachine stateMachine() {
+        return stateMachine;
+    }
+
+    public Leases leases() {
+        return leases;
+    }
+
+    public AccessControl accessControl() {
+        return access;
+    }
+
+    public Housekeeping housekeeping() {
+        return housekeeping;
+    }
+
+    public RaftLoop raftLoop() {
+        return raftLoop;
+    }
+
+    /** Confined to the Raft loop. */
+    public RaftNode raft() {
+        return raft;
+    }
+
+    /** Publishes the member's name and client URLs to the cluster. Call once, after the loops have started. */
+    public void publish() {
+        publisher.start();
+    }
+
+    /** Completes when the member is published and the cluster has a version: clients may be served. */
+    public CompletableFuture<Void> published() {
+        return published;
+    }
+
+    /** The duties of the housekeeping thread. */
+    public List<Duty> duties() {
+        long now = clock.nanos();
+        List<Duty> duties = new ArrayList<>();
+        duties.add(leases.role());
+        duties.add(PeriodicDuties.every(WATCHES_NANOS, now, stateMachine.watches()::doWork));
+        duties.add(PeriodicDuties.every(TOKENS_NANOS, now, access::doWork));
+        duties.add(new ElectionTickAdvance(
+                replication.inbox(),
+                replication.peers()::activePeers,
+                config.initialElectionTickAdvance() ? config.electionTicks() : 0,
+                now));
+        duties.add(stateMachine.snapshots());
+        duties.addAll(housekeeping.duties(now));
+        duties.add(PeriodicDuties.onlyEvery(MemberPublisher.RETRY_NANOS, now, publisher::retry));
+        return duties;
+    }
+
+    /** @param stalledNanos returns for a given time how long the member has been stalled */
+    public Duty stallHandOver(LongUnaryOperator stalledNanos) {
+        return new StallHandOver(
+                replication.cluster(),
+                replication.status(),
+                replication.control(),
+                stalledNanos,
+                replication.peers()::longestActive,
+                TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()),
+                clock.nanos());
+    }
+
+    /** The duty of the flushing thread. */
+    public Duty flushing() {
+        return PeriodicDuties.every(
+                FLUSH_POLL_NANOS, clock.nanos(), stateMachine.store().flusher()::doWork);
+    }
+
+    /** Adds the queues of all parts to the metrics. */
+    public void register(QueueMetrics metrics) {
+        replication.register(metrics);
+        housekeeping.register(metrics);
+        metrics.register("apply", stateMachine.apply().queue());
+        metrics.register(leases.memory());
+        metrics.register(stateMachine.watches());
+        metrics.register(stateMachine.store());
+    }
+
+    /** Fails all requests that still wait, after the loops have stopped. */
+    public void stop() {
+        replication.stop();
+        leases.lessor().stop();
+    }
+
+    private void onRole(RaftRole role, long leader, long term) {
+        if (role == RaftRole.LEADER) {
+            housekeeping.elected();
+            leases.role().lead(term);
+        } else {
+            leases.role().stepDown();
+        }
+        meter.leaderChanged(leader);
+        leaderLog.onLeader(leader, term);
+    }
+
+    /** Informs the other parts about changes of the cluster. */
+    private final class MembershipChanges implements ClusterListener {
+        @Override
+        public void member(long id, boolean present) {
+            meter.member(id, present);
+        }
+
+        @Override
+        public void members(Cluster.View now) {
+            replication.peers().connectTo(now);
+        }
+
+        @Override
+        public void version(@Nullable String before, String version) {
+            meter.version(before, version);
+            versionDecided.complete(null);
+        }
+    }
+}

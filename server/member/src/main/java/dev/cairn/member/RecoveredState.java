@@ -1,0 +1,28 @@
+package dev.cairn.member;
+
+import dev.cairn.mvcc.MvccStore;
+import dev.cairn.raft.MemoryRaftStorage;
+import dev.cairn.raft.message.HardState;
+import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.wal.SnapStore;
+import dev.cairn.wal.WalWriter;
+import java.nio.file.Path;
+
+/**
+ * The log and the store with which a member starts. Its creator closes them.
+ *
+ * @param hardState the hard state in the log
+ * @param raftStorage the log entries after those in the store, and some before them for followers that lag
+ * @param snapshotIndex the index of the newest snapshot record in the log
+ * @param alone whether the cluster has no other member so far
+ */
+public record RecoveredState(
+        MemberIdentity identity,
+        Path walDirectory,
+        WalWriter wal,
+        HardState hardState,
+        MemoryRaftStorage raftStorage,
+        MvccStore store,
+        SnapStore snapshots,
+        long snapshotIndex,
+        boolean alone) {}

@@ -1,0 +1,155 @@
+package dev.cairn.member;
+
+import dev.cairn.server.api.Proposer;
+import dev.cairn.server.config.FeatureGate;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.loop.LogLoop;
+import dev.cairn.server.loop.LogPins;
+import dev.cairn.server.loop.MeteredProposer;
+import dev.cairn.server.loop.Proposals;
+import dev.cairn.server.loop.RaftControl;
+import dev.cairn.server.loop.RaftInbox;
+import dev.cairn.server.loop.ReadIndexQueue;
+import dev.cairn.server.loop.RequestIds;
+import dev.cairn.server.loop.StatusBoard;
+import dev.cairn.server.loop.TimeoutCause;
+import dev.cairn.server.membership.Cluster;
+import dev.cairn.server.membership.QuorumContact;
+import dev.cairn.server.meter.MemberMeter;
+import dev.cairn.server.meter.QueueMetrics;
+import dev.cairn.server.thread.NanoClock;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * The way into the replicated log: the queues that the Raft loop takes its work from, the log loop, and the connections
+ * to the other members. The parts that it returns are thread-safe unless they say otherwise.
+ */
+public final class Replication {
+    /** The time in which a request must reach a quorum is this plus twice the election timeout. */
+    private static final long REQUEST_TIMEOUT_MILLIS = 5000;
+
+    private final Cluster cluster;
+    private final StatusBoard status;
+    private final RequestIds ids;
+    private final Duration requestTimeout;
+    private final RaftInbox inbox;
+    private final LogPins pins = new LogPins();
+    private final MemberEnvironment.Peers peers;
+    private final Proposals proposals;
+    private final Proposer internalProposer;
+    private final RaftControl control;
+    private final ReadIndexQueue reads;
+    private final LogLoop log;
+
+    Replication(
+            ServerConfig config,
+            RecoveredState state,
+            LongSupplier appliedIndex,
+            MemberMeter meter,
+            MemberEnvironment environment) {
+        NanoClock clock = environment.clock();
+        long timeoutMillis = REQUEST_TIMEOUT_MILLIS + 2 * config.electionTimeoutMillis();
+        requestTimeout = Duration.ofMillis(timeoutMillis);
+        cluster = new Cluster(state.identity(), state.store());
+        status = new StatusBoard(appliedIndex, clock);
+        ids = new RequestIds(state.identity().memberId(), environment.wallClockMillis());
+        inbox = new RaftInbox(environment::wakeRaft, environment::runRaft);
+        peers = environment.connect(cluster, inbox, pins);
+        proposals = new Proposals(
+                ids,
+                status,
+                config.maxRequestBytes(),
+                timeoutMillis,
+                config.isEnabled(FeatureGate.PRIORITY_REQUEST),
+                new TimeoutCause(
+                        status, config.electionTimeoutMillis(), new QuorumContact(cluster, status, peers)::heldSince),
+                environment::wakeRaft,
+                clock);
+        internalProposer = new MeteredProposer(proposals, meter.server());
+        control = new RaftControl(ids, status, timeoutMillis, environment::removed, environment::wakeRaft, clock);
+        reads = new ReadIndexQueue(
+                status, ids, timeoutMillis, environment::readExecutor, meter, environment::wakeRaft, clock);
+        log = new LogLoop(
+                state.wal(),
+                state.hardState(),
+                state.snapshots(),
+                environment.onDurable(inbox::durable),
+                environment::wakeLog);
+    }
+
+    public long memberId() {
+        return cluster.identity().memberId();
+    }
+
+    /** Whether this member leads, as far as it knows. */
+    public boolean isLeader() {
+        return status.leader() == memberId();
+    }
+
+    /** A number that no other request of this cluster has. */
+    public long nextId() {
+        return ids.next();
+    }
+
+    public Cluster cluster() {
+        return cluster;
+    }
+
+    public StatusBoard status() {
+        return status;
+    }
+
+    public Duration requestTimeout() {
+        return requestTimeout;
+    }
+
+    public RaftInbox inbox() {
+        return inbox;
+    }
+
+    public MemberEnvironment.Peers peers() {
+        return peers;
+    }
+
+    public Proposals proposals() {
+        return proposals;
+    }
+
+    /** Proposes requests as they are, without a caller, and counts those that fail. */
+    public Proposer internalProposer() {
+        return internalProposer;
+    }
+
+    public RaftControl control() {
+        return control;
+    }
+
+    public ReadIndexQueue reads() {
+        return reads;
+    }
+
+    public LogLoop log() {
+        return log;
+    }
+
+    LogPins pins() {
+        return pins;
+    }
+
+    void register(QueueMetrics metrics) {
+        metrics.register("proposals", proposals.queue());
+        metrics.register("large-proposals", proposals.largeQueue());
+        metrics.register("member-changes", control.queue());
+        metrics.register("linearizable-reads", reads.queue());
+        metrics.register("raft-messages", inbox.queue());
+        metrics.register("log-appends", log.queue());
+    }
+
+    /** Fails everything that waits for the Raft loop. */
+    void stop() {
+        proposals.stop();
+        control.stop();
+        reads.stop();
+    }
+}

@@ -1,0 +1,184 @@
+package dev.cairn.member;
+
+import dev.cairn.mvcc.MvccStore;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.server.api.ResponseHeaders;
+import dev.cairn.server.apply.Alarms;
+import dev.cairn.server.apply.Applier;
+import dev.cairn.server.apply.ApplyLoop;
+import dev.cairn.server.apply.ApplyMeter;
+import dev.cairn.server.apply.BackendQuota;
+import dev.cairn.server.apply.ClusterChanges;
+import dev.cairn.server.apply.QuotaNotice;
+import dev.cairn.server.apply.StoreAdmission;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.lease.LeaseRole;
+import dev.cairn.server.meter.MemberMeter;
+import dev.cairn.server.snapshot.ReceivedStores;
+import dev.cairn.server.snapshot.SnapshotDuty;
+import dev.cairn.server.thread.NanoClock;
+import dev.cairn.watch.WatchHub;
+import dev.cairn.watch.WatchOptions;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * What committed entries change: the store, its alarms and its watchers, with the loop that applies them. The parts that
+ * it returns are thread-safe unless they say otherwise.
+ */
+public final class StateMachine {
+    private final MvccStore store;
+    private final Alarms alarms;
+    private final BackendQuota quota;
+    private final StoreAdmission admission;
+    private final ResponseHeaders headers;
+    private final WatchHub watches;
+    private final SnapshotDuty snapshots;
+    private final ApplyLoop apply;
+
+    /** The other parts of the member, which entries change too, or which wait for them. */
+    record Neighbours(Replication replication, Leases leases, AccessControl access, MemberPublisher publisher) {}
+
+    /** @param appliedIndex holds the last entry in the store; the apply loop advances it */
+    StateMachine(
+            ServerConfig config,
+            RecoveredState state,
+            AtomicLong appliedIndex,
+            Neighbours others,
+            MemberMeter meter,
+            MemberEnvironment environment) {
+        Replication replication = others.replication();
+        store = state.store();
+        alarms = new Alarms(store, meter);
+        quota = new BackendQuota(
+                config.quotaBackendBytes(), store::sizeInUse, store.storage().mapBytes());
+        QuotaNotice.write(quota, config.quotaIsDefault());
+        admission = new StoreAdmission(
+                quota, others.leases().memory(), alarms, replication.proposals(), replication.memberId());
+        headers = new ResponseHeaders(
+                state.identity().clusterId(),
+                replication.memberId(),
+                replication.status()::term,
+                store::currentRevision);
+        watches = new WatchHub(
+                store,
+                WatchOptions.of(config.watchProgressNotifyInterval().toNanos(), config.maxRequestBytes()),
+                headers,
+                environment::randomBelow,
+                environment::wakeHouse);
+        store.setListener(watches);
+        snapshots = new SnapshotDuty(
+                replication.cluster(),
+                store.flusher(),
+                state.snapshots(),
+                replication.log(),
+                config.snapshotCount(),
+                config.maxSnapshots(),
+                state.walDirectory(),
+                state.wal(),
+                config.maxWals(),
+                state.snapshotIndex(),
+                environment.clock().nanos());
+        apply = new ApplyLoop(
+                applier(config, others, meter, environment.clock()),
+                appliedIndex,
+                environment.onApplied(entryListener(others, environment.receivedStores())),
+                replication.inbox()::applied,
+                installation(others, meter, environment),
+                environment::wakeApply);
+    }
+
+    private Applier applier(ServerConfig config, Neighbours others, MemberMeter meter, NanoClock clock) {
+        Replication replication = others.replication();
+        return new Applier(
+                store,
+                others.leases().lessor(),
+                new ClusterChanges(
+                        replication.cluster(), config.maxLearners(), replication.control(), snapshots::force),
+                alarms,
+                quota,
+                others.access().applier(store),
+                replication.proposals()::settle,
+                admission::raiseNoSpace,
+                new ApplyMeter(meter.server(), config.warningApplyDuration()),
+                clock);
+    }
+
+    private ApplyLoop.EntryListener entryListener(Neighbours others, ReceivedStores received) {
+        AccessControl access = others.access();
+        LeaseRole leases = others.leases().role();
+        return (index, term) -> {
+            snapshots.onApplied(index, term);
+            received.onApplied(index);
+            access.applied(index);
+            leases.applied(term);
+        };
+    }
+
+    private ApplyLoop.Installation installation(Neighbours others, MemberMeter meter, MemberEnvironment environment) {
+        Replication replication = others.replication();
+        SnapshotInstaller installer = new SnapshotInstaller(
+                new SnapshotInstaller.Parts(
+                        store,
+                        others.leases().lessor(),
+                        others.access().users(),
+                        alarms,
+                        replication.cluster(),
+                        watches,
+                        snapshots),
+                environment.receivedStores(),
+                environment.storeWork(),
+                environment::removed);
+        return new ApplyLoop.Installation() {
+            @Override
+            public void install(Snapshot snapshot) throws IOException {
+                meter.server().snapshotApplyInProgressTotal.increment();
+                try {
+                    installer.install(snapshot);
+                } finally {
+                    meter.server().snapshotApplyInProgressTotal.decrement();
+                }
+            }
+
+            @Override
+            public void installed(Message append) {
+                replication.inbox().installed(append);
+                // The new store may contain the proposal already, which is then never applied here.
+                others.publisher().republish();
+            }
+        };
+    }
+
+    public MvccStore store() {
+        return store;
+    }
+
+    public Alarms alarms() {
+        return alarms;
+    }
+
+    public BackendQuota quota() {
+        return quota;
+    }
+
+    public StoreAdmission admission() {
+        return admission;
+    }
+
+    public ResponseHeaders headers() {
+        return headers;
+    }
+
+    public WatchHub watches() {
+        return watches;
+    }
+
+    public ApplyLoop apply() {
+        return apply;
+    }
+
+    SnapshotDuty snapshots() {
+        return snapshots;
+    }
+}

@@ -1,0 +1,167 @@
+package dev.cairn.server.meter;
+
+import dev.cairn.lease.LeaseMeter;
+import dev.cairn.mvcc.MvccStore;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.EtcdVersion;
+import dev.cairn.server.api.MemberStatus;
+import dev.cairn.server.apply.Alarms;
+import dev.cairn.server.apply.BackendQuota;
+import dev.cairn.server.config.FeatureGate;
+import dev.cairn.server.config.ServerConfig;
+import dev.cairn.server.loop.Proposals;
+import dev.cairn.server.loop.ReadIndexListener;
+import dev.cairn.server.membership.MemberIdentity;
+import dev.cairn.server.membership.Reconfiguration;
+import dev.cairn.server.metrics.Metrics;
+import dev.cairn.server.metrics.ServerMetrics;
+import dev.cairn.server.version.ServerVersion;
+import dev.cairn.watch.WatchHub;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects the parts of the member with its metrics: counts the events that they report, and reads their gauges at each
+ * scrape. Thread-safe.
+ */
+public final class MemberMeter
+        implements ReadIndexListener, LeaseMeter, Reconfiguration.PromotionListener, Alarms.Listener {
+    private final Metrics metrics;
+    private final long memberId;
+    /** Confined to the Raft loop. */
+    private long lastLeader;
+
+    public MemberMeter(Metrics metrics, long memberId, ServerConfig config) {
+        this.metrics = metrics;
+        this.memberId = memberId;
+        setFeatures(config);
+    }
+
+    /** For the parts that count by themselves. */
+    public ServerMetrics server() {
+        return metrics.server;
+    }
+
+    /** Connects the gauges of the server with their sources. */
+    public void bind(MemberStatus status, Proposals proposals, BackendQuota quota, LongSupplier authRevision) {
+        metrics.server.id.with(MemberIdentity.hex(memberId)).set(1);
+        metrics.server.version.with(EtcdVersion.SERVER).set(1);
+        metrics.server.goVersion.with("java" + Runtime.version().feature()).set(1);
+        metrics.server.hasLeader.follow(() -> status.hasLeader() ? 1 : 0);
+        metrics.server.isLeader.follow(() -> status.leader() == memberId ? 1 : 0);
+        metrics.server.isLearner.follow(() -> status.isLearner() ? 1 : 0);
+        metrics.server.proposalsCommittedTotal.follow(status::committedIndex);
+        metrics.server.proposalsAppliedTotal.follow(status::appliedIndex);
+        metrics.server.proposalsPending.follow(proposals::pending);
+        metrics.server.quotaBackendBytes.set(quota.limitBytes());
+        metrics.server.authRevision.follow(authRevision::getAsLong);
+    }
+
+    /** Connects the gauges of the store with their sources. */
+    public void bind(MvccStore store, WatchHub watches) {
+        metrics.mvcc.currentRevision.follow(store::currentRevision);
+        // -1 before the first compaction, as in etcd.
+        metrics.mvcc.compactRevision.follow(() -> store.compactedRevision() <= 0 ? -1 : store.compactedRevision());
+        metrics.mvcc.keysTotal.follow(store::keys);
+        metrics.mvcc.dbTotalSizeInBytes.follow(store::totalSize);
+        metrics.mvcc.dbTotalSizeInUseInBytes.follow(store::sizeInUse);
+        metrics.mvcc.watchStreamTotal.follow(watches::streams);
+        metrics.mvcc.watcherTotal.follow(watches::watchers);
+        metrics.mvcc.slowWatcherTotal.follow(watches::slowWatchers);
+        metrics.mvcc.pendingEventsTotal.follow(watches::eventsPending);
+        metrics.mvcc.eventsTotal.follow(watches::eventsSent);
+        metrics.mvcc.dbOpenReadTransactions.follow(() -> store.storage().readers());
+    }
+
+    private void setFeatures(ServerConfig config) {
+        for (FeatureGate gate : FeatureGate.values()) {
+            metrics.server
+                    .featureEnabled
+                    .with(gate.gateName(), gate.stage().name())
+                    .set(config.isEnabled(gate));
+        }
+        for (FeatureGate.Stage stage : FeatureGate.Stage.values()) {
+            metrics.server.featureEnabled.with(stage.all(), stage.name()).set(config.isEnabled(stage));
+        }
+    }
+
+    @Override
+    public void onGrant(long ttlSeconds) {
+        metrics.server.leaseGrantedTotal.increment();
+        metrics.server.leaseTtlTotal.observe(ttlSeconds);
+    }
+
+    @Override
+    public void onRenew() {
+        metrics.server.leaseRenewedTotal.increment();
+    }
+
+    @Override
+    public void onRevoke() {
+        metrics.server.leaseRevokedTotal.increment();
+    }
+
+    /** Called when the member's role or the leader known to it has changed. */
+    public void leaderChanged(long leader) {
+        if (leader != 0 && leader != lastLeader) {
+            metrics.server.leaderChangesSeenTotal.increment();
+        }
+        lastLeader = leader;
+    }
+
+    /** A member was added or removed. */
+    public void member(long id, boolean present) {
+        metrics.network
+                .knownPeers
+                .with(MemberIdentity.hex(memberId), MemberIdentity.hex(id))
+                .set(present ? 1 : 0);
+    }
+
+    /** The cluster's version was decided or has changed. */
+    public void version(@Nullable String before, String now) {
+        if (before != null) {
+            metrics.server
+                    .clusterVersion
+                    .with(ServerVersion.require(before).shortText())
+                    .set(0);
+        }
+        metrics.server
+                .clusterVersion
+                .with(ServerVersion.require(now).shortText())
+                .set(1);
+    }
+
+    @Override
+    public void onAlarm(long member, AlarmType type, boolean raised) {
+        metrics.server.alarms.with(MemberIdentity.hex(member), type.name()).set(raised);
+    }
+
+    @Override
+    public void promoted(@Nullable EtcdError error) {
+        if (error == null) {
+            metrics.server.learnerPromoteSuccesses.increment();
+        } else if (error != EtcdError.NO_LEADER) {
+            metrics.server.learnerPromoteFailures.with(reason(error)).increment();
+        }
+    }
+
+    /** etcd uses the messages of its inner errors as labels. */
+    private static String reason(EtcdError error) {
+        return switch (error) {
+            case MEMBER_NOT_FOUND -> "membership: ID not found";
+            case MEMBER_NOT_LEARNER -> "membership: can only promote a learner member";
+            default -> error.message();
+        };
+    }
+
+    @Override
+    public void retried() {
+        metrics.server.slowReadIndexesTotal.increment();
+    }
+
+    @Override
+    public void failed() {
+        metrics.server.readIndexesFailedTotal.increment();
+    }
+}
