@@ -66,7 +66,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /** Until {@link #setLeases} is called, no lease exists. */
     private LeaseAttachments leases = LeaseAttachments.forgetful(lease -> false);
 
-    private LeaseKeyScan walk;
+    private LeaseKeyScan leaseScan;
 
     private EventListener listener = NO_LISTENER;
     private long appliedIndex;
@@ -82,7 +82,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         this.overlayBytesMax = options.overlayBytesMax();
         this.tables = new SmallTables(state);
         this.history = new HistoryReader(state, pins);
-        this.walk = LeaseKeyScan.none(state);
+        this.leaseScan = LeaseKeyScan.none(state);
         this.appliedAtOpen = recovered.applied();
         this.retentionFactory = new ResponseRetention.Factory(state, pins, ResponseMemory.ofProcess());
         this.appliedIndex = recovered.applied().index();
@@ -131,13 +131,13 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     void setLeases(LeaseAttachments attachments, LeaseKeyScan.Steps steps) {
         leases = attachments;
-        walk = LeaseKeyScan.begin(state, attachments, steps);
-        walk.step();
+        leaseScan = LeaseKeyScan.begin(state, attachments, steps);
+        leaseScan.step();
     }
 
     /** Package-private for tests that inspect the internal state. */
-    LeaseKeyScan walk() {
-        return walk;
+    LeaseKeyScan leaseScan() {
+        return leaseScan;
     }
 
     /**
@@ -147,7 +147,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * @return whether there are more keys to attach
      */
     public boolean attachMore() {
-        return walk.step();
+        return leaseScan.step();
     }
 
     /**
@@ -155,7 +155,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * attached to a lease, and not in the middle of an entry's writes.
      */
     public void attachAll() {
-        walk.finish();
+        leaseScan.finish();
     }
 
     /** Sets the listener for changes; a setter, because the listener reads this store. Call before the first write. */
@@ -423,7 +423,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     private PutResponse put(PutRequest request, ResponseRetention retention) throws KvException {
         beginWrite();
-        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, retention)) {
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, leaseScan, retention)) {
             // If both checks fail, the lease error is returned, as in etcd.
             TxnEvaluator.checkLease(request, leases);
             TxnEvaluator.checkKept(request, scope.view());
@@ -470,7 +470,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         if (TxnEvaluator.meterDelete(meter, request) > 1) {
             meter.onTxn();
         }
-        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, retention)) {
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, leaseScan, retention)) {
             DeleteRangeResponse response = scope.deleteRange(request);
             scope.finish(listener);
             return response;
@@ -512,7 +512,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     private TxnResponse txn(TxnRequest request, ResponseRetention retention) throws KvException {
         beginWrite();
-        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, retention)) {
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, leaseScan, retention)) {
             TxnResponse response = TxnEvaluator.write(request, state, accounting, meter, leases, scope, retention);
             scope.finish(listener);
             return response;
@@ -526,7 +526,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public int deleteKeys(Collection<ByteString> keys) {
         beginWrite();
-        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, walk, ResponseRetention.UNREAD)) {
+        try (WriteScope scope =
+                new WriteScope(state, accounting, flusher, leases, leaseScan, ResponseRetention.UNREAD)) {
             int deleted = scope.deleteKeys(keys);
             keys.forEach(key -> meter.onDelete());
             if (keys.size() > 1) {
@@ -736,7 +737,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         }
         Backend before = flusher.replace(newer.take(state.failure()), newer.recovered(), pins);
         appliedIndex = index;
-        walk = LeaseKeyScan.none(state);
+        leaseScan = LeaseKeyScan.none(state);
         accounting.quotas().restore(tables);
         return before::close;
     }

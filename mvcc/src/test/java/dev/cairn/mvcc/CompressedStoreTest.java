@@ -84,7 +84,7 @@ class CompressedStoreTest {
         for (Map.Entry<ByteString, ByteString> pair : expected.entrySet()) {
             assertThat(value(pair.getKey())).isEqualTo(pair.getValue());
         }
-        StoreCheck.check(store.state.backend());
+        StoreCheck.check(StoreInternals.state(store).backend());
     }
 
     private ByteString value(ByteString key) throws KvException {
@@ -99,13 +99,13 @@ class CompressedStoreTest {
     }
 
     private long dictionary() {
-        try (ReadView view = store.state.stored()) {
+        try (ReadView view = StoreInternals.state(store).stored()) {
             return DictionaryTable.read(view.txn()).current();
         }
     }
 
     private boolean isStored(long dictionary) {
-        try (ReadView view = store.state.stored()) {
+        try (ReadView view = StoreInternals.state(store).stored()) {
             return view.txn().get(Layout.STORE, Layout.dictionaryKey(dictionary)) != null;
         }
     }
@@ -123,7 +123,7 @@ class CompressedStoreTest {
         reopen();
 
         long bytes = (long) KEYS * VALUE_BYTES;
-        assertThat(store.state.backend().sizeInUse()).isLessThan(bytes / 5);
+        assertThat(StoreInternals.state(store).backend().sizeInUse()).isLessThan(bytes / 5);
         assertThat(store.sizeInUse()).isBetween(bytes, bytes * 11 / 10);
         assertThat(store.totalSize()).isGreaterThan(store.sizeInUse());
         assertContent();
@@ -207,8 +207,9 @@ class CompressedStoreTest {
         putAll(2);
         boolean more = true;
         for (int steps = 1; more; steps++) {
-            try (RevisionWriter writer = new RevisionWriter(store.state.failure(), true)) {
-                Recompression recompression = new Recompression(store.state, writer);
+            try (RevisionWriter writer =
+                    new RevisionWriter(StoreInternals.state(store).failure(), true)) {
+                Recompression recompression = new Recompression(StoreInternals.state(store), writer);
                 for (int i = 0; i < steps && more; i++) {
                     more = recompression.step();
                 }
@@ -236,8 +237,9 @@ class CompressedStoreTest {
     void shouldReportAWrongDictionaryAsDamage() throws KvException {
         putAll(1);
         long id = dictionary();
-        try (WriteTxn txn = store.state.backend().write()) {
-            byte[] content = DictionaryTable.load(txn, id, store.state.failure())
+        try (WriteTxn txn = StoreInternals.state(store).backend().write()) {
+            byte[] content = DictionaryTable.load(
+                            txn, id, StoreInternals.state(store).failure())
                     .content()
                     .toByteArray();
             Arrays.fill(content, content.length / 2, content.length, (byte) 'x');

@@ -189,12 +189,15 @@ class DeferredRangeTest {
     void shouldReportCompactedWhenItsHoldWasBroken() throws KvException {
         CompactionPins pins = new CompactionPins(StoreImage.AGE_MAX_NANOS);
         DeferredKeyValues deferred = new DeferredKeyValues(
-                store.state, pins.hold(0, 0), RangeResponse.KVS_FIELD_NUMBER, new ResponseMemory(1 << 20).share());
+                StoreInternals.state(store),
+                pins.hold(0, 0),
+                RangeResponse.KVS_FIELD_NUMBER,
+                new ResponseMemory(1 << 20).share());
         for (String key : List.of("a", "b")) {
             store.put(
                     PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
             store.applied(++index, 3);
-            try (ReadView view = store.state.open()) {
+            try (ReadView view = StoreInternals.state(store).open()) {
                 Revision last = new Revision(store.currentRevision(), 0);
                 Version version = Objects.requireNonNull(HistoryReader.recent(view, last));
                 deferred.add(last, version.state().id(), version.keyValue().size());

@@ -157,7 +157,7 @@ class KeyCountsTest {
                 store.flusher().flush();
             } else if (what < 87) {
                 // The first part of a flush, so that the following steps work with two generations.
-                store.state.overlay().freeze();
+                StoreInternals.state(store).overlay().freeze();
             } else if (what < 90) {
                 long revision = store.compactedRevision()
                         + 1
@@ -176,15 +176,17 @@ class KeyCountsTest {
                 closeHeld();
                 store.close();
                 store = open();
-                assertThat(check(store.state)).as("chunks after opening").isZero();
+                assertThat(check(StoreInternals.state(store)))
+                        .as("chunks after opening")
+                        .isZero();
             }
-            chunksMax = Math.max(chunksMax, check(store.state));
+            chunksMax = Math.max(chunksMax, check(StoreInternals.state(store)));
             for (int i = 0; i < 5; i++) {
                 count();
             }
             if (random.nextInt(6) == 0) {
                 closeHeld();
-                held = store.state.open();
+                held = StoreInternals.state(store).open();
                 heldAt = store.currentRevision();
             }
             if (held != null) {
@@ -247,9 +249,9 @@ class KeyCountsTest {
             store.applied(1, 1);
             store.flusher().flush();
             assertThat(countOf(store, key(0), key(60), 0)).isEqualTo(60);
-            assertThat(check(store.state)).isZero();
+            assertThat(check(StoreInternals.state(store))).isZero();
             assertThat(countOf(store, key(0), NO_END, 0)).isEqualTo(2_000);
-            assertThat(check(store.state)).isGreaterThan(5);
+            assertThat(check(StoreInternals.state(store))).isGreaterThan(5);
             long before = store.currentRevision();
 
             store.deleteRange(DeleteRangeRequest.newBuilder()
@@ -259,7 +261,7 @@ class KeyCountsTest {
             store.applied(2, 1);
             assertThat(countOf(store, key(0), NO_END, 0)).isEqualTo(1_000);
             store.flusher().flush();
-            assertThat(check(store.state)).isPositive();
+            assertThat(check(StoreInternals.state(store))).isPositive();
             assertThat(countOf(store, key(0), NO_END, 0)).isEqualTo(1_000);
             assertThat(countOf(store, key(0), NO_END, before)).isEqualTo(2_000);
         }
@@ -268,7 +270,7 @@ class KeyCountsTest {
     @Test
     void shouldNotExceedItsMemoryLimit() throws Exception {
         KeyCounts.Sizes sizes = new KeyCounts.Sizes(1, 2, 8, 4, 1_000);
-        try (MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()), sizes)) {
+        try (MvccStore store = StoreInternals.open(StoreOptions.of(new MemoryBackend.Disk()), sizes)) {
             for (int i = 0; i < 1_000; i++) {
                 store.put(PutRequest.newBuilder().setKey(key(i)).build());
             }
@@ -279,10 +281,12 @@ class KeyCountsTest {
                     assertThat(countOf(store, key(from), key(from + length), 0)).isEqualTo(length);
                 }
             }
-            assertThat(check(store.state)).isPositive();
-            try (ReadView view = store.state.stored()) {
-                long bytes =
-                        store.state.counts().at(KeyCounts.flushOf(view.txn())).bytes();
+            assertThat(check(StoreInternals.state(store))).isPositive();
+            try (ReadView view = StoreInternals.state(store).stored()) {
+                long bytes = StoreInternals.state(store)
+                        .counts()
+                        .at(KeyCounts.flushOf(view.txn()))
+                        .bytes();
                 assertThat(bytes).isBetween(1L, 1_000L);
             }
         }
@@ -299,7 +303,7 @@ class KeyCountsTest {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         AtomicBoolean over = new AtomicBoolean();
         try (MvccStore store =
-                MvccStore.open(StoreOptions.of(tables -> LmdbBackend.open(directory, 1L << 30, tables)), sizes)) {
+                StoreInternals.open(StoreOptions.of(tables -> LmdbBackend.open(directory, 1L << 30, tables)), sizes)) {
             List<Future<Long>> results = new ArrayList<>();
             for (int i = 0; i < threads - 1; i++) {
                 results.add(pool.submit(() -> {
@@ -342,7 +346,7 @@ class KeyCountsTest {
             }
             store.flusher().flush();
             assertThat(countOf(store, NO_END, NO_END, 0)).isEqualTo(4_000);
-            assertThat(check(store.state)).isPositive();
+            assertThat(check(StoreInternals.state(store))).isPositive();
         } finally {
             over.set(true);
             pool.shutdownNow();

@@ -108,7 +108,8 @@ class LeaseKeyScanTest {
                     .withIndexBytesMax(random.nextInt(10_000));
             MvccStore opened = MvccStore.open(options);
             leases.restore();
-            opened.setLeases(leases, new LeaseKeyScan.Steps(1 + random.nextInt(5), 1 + random.nextInt(5)));
+            StoreInternals.setLeases(
+                    opened, leases, new LeaseKeyScan.Steps(1 + random.nextInt(5), 1 + random.nextInt(5)));
             return opened;
         }
 
@@ -132,7 +133,7 @@ class LeaseKeyScanTest {
                 store.flusher().doWork(now);
             } else if (what < 59) {
                 last = "freeze";
-                store.state.overlay().freeze();
+                StoreInternals.state(store).overlay().freeze();
             } else if (what < 64) {
                 last = "flush";
                 finishFlush();
@@ -145,29 +146,30 @@ class LeaseKeyScanTest {
                 reopen();
             } else if (what < 72) {
                 last = "attach all";
-                boolean ends = !store.walk().isOver();
+                boolean ends = !StoreInternals.leaseScan(store).isOver();
                 store.attachAll();
-                assertThat(store.walk().isOver()).isTrue();
+                assertThat(StoreInternals.leaseScan(store).isOver()).isTrue();
                 scansFinished += ends ? 1 : 0;
             } else {
                 last = "attach more";
-                boolean ends = !store.walk().isOver();
+                boolean ends = !StoreInternals.leaseScan(store).isOver();
                 boolean more = store.attachMore();
-                assertThat(more).isEqualTo(!store.walk().isOver());
+                assertThat(more).isEqualTo(!StoreInternals.leaseScan(store).isOver());
                 scansFinished += ends && !more ? 1 : 0;
             }
             check();
         }
 
         private void check() {
-            assertThat(leases.complete).isEqualTo(store.walk().isOver());
+            assertThat(leases.complete)
+                    .isEqualTo(StoreInternals.leaseScan(store).isOver());
             assertThat(leases.attached.keySet()).isEqualTo(expected.keySet());
             for (ByteString key : keys) {
                 for (Map.Entry<Long, Set<ByteString>> lease : expected.entrySet()) {
                     boolean attached = leases.of(lease.getKey()).contains(key);
                     boolean wanted = lease.getValue().contains(key);
                     // Keys that the scan has not reached may be missing, but no key may be attached to a wrong lease.
-                    if (store.walk().isPast(key) ? attached != wanted : attached && !wanted) {
+                    if (StoreInternals.leaseScan(store).isPast(key) ? attached != wanted : attached && !wanted) {
                         throw new AssertionError(
                                 key + " on lease " + lease.getKey() + ": " + attached + ", expected " + wanted);
                     }
@@ -273,7 +275,7 @@ class LeaseKeyScanTest {
             }
             long lease = List.copyOf(expected.keySet()).get(random.nextInt(expected.size()));
             last = "revoke " + lease;
-            boolean ends = !store.walk().isOver();
+            boolean ends = !StoreInternals.leaseScan(store).isOver();
             store.attachAll();
             scansFinished += ends ? 1 : 0;
             Set<ByteString> gone = Objects.requireNonNull(expected.remove(lease));
@@ -302,7 +304,7 @@ class LeaseKeyScanTest {
         }
 
         private void finishFlush() {
-            while (store.state.overlay().view().frozen() != null) {
+            while (StoreInternals.state(store).overlay().view().frozen() != null) {
                 store.flusher().flush();
             }
         }
@@ -313,7 +315,7 @@ class LeaseKeyScanTest {
          */
         private void reopen() {
             last = "reopen";
-            scansInterrupted += store.walk().isOver() ? 0 : 1;
+            scansInterrupted += StoreInternals.leaseScan(store).isOver() ? 0 : 1;
             finishFlush();
             store.flusher().flush();
             store.close();
@@ -420,7 +422,7 @@ class LeaseKeyScanTest {
     void shouldScanASmallStoreInOneStep() throws Exception {
         try (MvccStore store = MvccStore.open(StoreOptions.of(filled()))) {
             store.setLeases(LeaseAttachments.forgetful(lease -> false));
-            assertThat(store.walk().isOver()).isTrue();
+            assertThat(StoreInternals.leaseScan(store).isOver()).isTrue();
             assertThat(store.attachMore()).isFalse();
         }
     }
@@ -432,8 +434,8 @@ class LeaseKeyScanTest {
         lose(disk, lost);
         List<Throwable> reported = new ArrayList<>();
         try (MvccStore store = MvccStore.open(StoreOptions.of(disk).onFailure(reported::add))) {
-            store.setLeases(LeaseAttachments.forgetful(lease -> false), SMALL);
-            assertThat(store.walk().isOver()).isFalse();
+            StoreInternals.setLeases(store, LeaseAttachments.forgetful(lease -> false), SMALL);
+            assertThat(StoreInternals.leaseScan(store).isOver()).isFalse();
             // Create, delete and change keys on both sides of the scan's position.
             int entry = STORED;
             for (int number : new int[] {1, STORED - 2}) {
@@ -449,7 +451,7 @@ class LeaseKeyScanTest {
                     .isInstanceOf(DamagedStoreException.class)
                     .hasMessageContaining("holds " + (STORED - 1) + " keys, expected " + STORED);
             assertThat(reported).singleElement().isInstanceOf(DamagedStoreException.class);
-            assertThat(store.walk().isOver()).isFalse();
+            assertThat(StoreInternals.leaseScan(store).isOver()).isFalse();
             assertThatThrownBy(store::attachMore).isInstanceOf(DamagedStoreException.class);
         }
     }
@@ -463,7 +465,7 @@ class LeaseKeyScanTest {
         }
         try (MvccStore store = MvccStore.open(StoreOptions.of(filled()))) {
             LeaseAttachments none = LeaseAttachments.forgetful(lease -> false);
-            store.setLeases(none, SMALL);
+            StoreInternals.setLeases(store, none, SMALL);
             assertThat(store.attachMore()).isTrue();
             try (StoreReplacement replacement = StoreReplacement.open(StoreOptions.of(newer));
                     Retired before = store.replace(replacement)) {
@@ -471,8 +473,8 @@ class LeaseKeyScanTest {
             }
             assertThat(store.attachMore()).isFalse();
 
-            store.setLeases(none, SMALL);
-            assertThat(store.walk().isOver()).isFalse();
+            StoreInternals.setLeases(store, none, SMALL);
+            assertThat(StoreInternals.leaseScan(store).isOver()).isFalse();
             store.attachAll();
             assertThat(store.keys()).isEqualTo(STORED + 1);
         }
@@ -488,7 +490,7 @@ class LeaseKeyScanTest {
             store.applied(STORED + 1, 1);
         }
         try (MvccStore store = MvccStore.open(StoreOptions.of(disk))) {
-            store.setLeases(LeaseAttachments.forgetful(lease -> false), SMALL);
+            StoreInternals.setLeases(store, LeaseAttachments.forgetful(lease -> false), SMALL);
             int steps = 1;
             while (store.attachMore()) {
                 steps++;

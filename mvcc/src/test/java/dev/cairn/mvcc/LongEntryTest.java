@@ -100,7 +100,7 @@ class LongEntryTest {
         assertThat(store.range(old)).isEqualTo(expected.range(old));
         assertThat(history(store, before - 5)).isEqualTo(history(expected, before - 5));
         assertThat(store.hashKv(0)).isEqualTo(expected.hashKv(0));
-        StoreCheck.check(store.state.backend());
+        StoreCheck.check(StoreInternals.state(store).backend());
     }
 
     private TxnRequest txn() {
@@ -237,7 +237,7 @@ class LongEntryTest {
             expected.applied(index + 1, 1);
 
             try (MvccStore store = openSmall()) {
-                StoreCheck.check(store.state.backend());
+                StoreCheck.check(StoreInternals.state(store).backend());
                 assertThat(store.appliedState().index()).isBetween(filled, index);
                 assertThat(store.currentRevision()).isLessThanOrEqualTo(before);
                 store.setLeases(LeaseAttachments.forgetful(lease -> true));

@@ -26,7 +26,7 @@ class SortedKeysTest {
             }
             ResponseMemory memory = new ResponseMemory(1000);
             ResponseRetention.Factory factory =
-                    new ResponseRetention.Factory(store.state, new CompactionPins(0), memory);
+                    new ResponseRetention.Factory(StoreInternals.state(store), new CompactionPins(0), memory);
             long main = store.currentRevision();
             for (boolean keysOnly : new boolean[] {false, true}) {
                 RangeQuery query = new RangeQuery(RangeRequest.newBuilder()
@@ -36,7 +36,7 @@ class SortedKeysTest {
                         .setSortTarget(target)
                         .setSortOrder(SortOrder.DESCEND)
                         .build());
-                try (ReadView view = store.state.open()) {
+                try (ReadView view = StoreInternals.state(store).open()) {
                     assertThatThrownBy(
                                     () -> factory.range(100, retention -> query.evaluate(view, main, main, retention)))
                             .isInstanceOf(KvException.class)

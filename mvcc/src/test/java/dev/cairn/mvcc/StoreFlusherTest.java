@@ -78,7 +78,7 @@ class StoreFlusherTest {
             store.flusher().flush();
         }
 
-        assertThat(store.state.backend().isIndexed(store.currentRevision() - 150))
+        assertThat(StoreInternals.state(store).backend().isIndexed(store.currentRevision() - 150))
                 .isTrue();
     }
 }

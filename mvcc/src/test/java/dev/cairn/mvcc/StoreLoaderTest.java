@@ -183,7 +183,7 @@ class StoreLoaderTest {
             }
         }
         assertThat(history(loaded)).as(run).isEqualTo(history(original));
-        StoreCheck.check(loaded.state.backend());
+        StoreCheck.check(StoreInternals.state(loaded).backend());
         // Both stores must behave alike from now on.
         long lastRevision = original.currentRevision();
         original.scheduleCompaction(lastRevision, null);
@@ -192,7 +192,7 @@ class StoreLoaderTest {
         loaded.applied(index + 1, 3);
         assertThat(loaded.hashKv(0)).as(run).isEqualTo(original.hashKv(0));
         assertThat(loaded.hash()).as(run).isEqualTo(original.hash());
-        StoreCheck.check(loaded.state.backend());
+        StoreCheck.check(StoreInternals.state(loaded).backend());
         index++;
     }
 

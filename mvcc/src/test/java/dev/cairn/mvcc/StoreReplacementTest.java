@@ -177,7 +177,7 @@ class StoreReplacementTest {
         }
         readers.shutdown();
         assertThat(follower.hashKv(0)).isEqualTo(leader.hashKv(0));
-        StoreCheck.check(follower.state.backend());
+        StoreCheck.check(StoreInternals.state(follower).backend());
         long last = follower.currentRevision();
         follower.close();
         try (MvccStore again = MvccStore.open(here)) {
@@ -200,7 +200,7 @@ class StoreReplacementTest {
         leader.applied(31, 2);
         StoreImage lost = follower.image();
         Retired old;
-        try (ReadView before = follower.state.open()) {
+        try (ReadView before = StoreInternals.state(follower).open()) {
             old = follower.replace(copy(leader, StoreOptions.lmdb(directory.resolve("aside"), 0)));
             assertThat(before.keyValue(FIRST, 10)).isNotNull();
             assertThat(follower.compactedRevision()).isEqualTo(25);
