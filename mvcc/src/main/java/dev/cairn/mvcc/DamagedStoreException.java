@@ -10,7 +10,7 @@ public final class DamagedStoreException extends RuntimeException {
 
     private final String damage;
 
-    DamagedStoreException(String damage) {
+    public DamagedStoreException(String damage) {
         super("the store is damaged: " + damage + "; check the disk, move the data directory away,"
                 + " then restore this member from another member or from a backup");
         this.damage = damage;

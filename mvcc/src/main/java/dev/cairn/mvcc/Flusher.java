@@ -18,7 +18,7 @@ public interface Flusher {
     int doWork(long nowNanos);
 
     /**
-     * Makes everything up to the last {@link MvccStore#applied} durable before it returns. The apply loop may call it
+     * Makes everything up to the last {@code MvccStore.applied} durable before it returns. The apply loop may call it
      * only between two entries.
      *
      * @throws StoreFailedException when the backend has failed

@@ -9,11 +9,11 @@ import java.io.IOException;
 public final class InvalidContentException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    InvalidContentException(String place, String problem) {
+    public InvalidContentException(String place, String problem) {
         super(place + ": " + problem);
     }
 
-    InvalidContentException(String place, String problem, Throwable cause) {
+    public InvalidContentException(String place, String problem, Throwable cause) {
         super(place + ": " + problem, cause);
     }
 }

@@ -17,7 +17,7 @@ public record KeyRange(ByteString start, @Nullable ByteString end) {
     public static final Comparator<ByteString> KEY_ORDER = KeyRange::compare;
 
     /** The lowest key. As a range end it means that there is no end. */
-    static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
+    public static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
     /**
      * The range specified by a request's {@code key} and {@code range_end}: an empty end means the key alone, an end of
@@ -82,7 +82,7 @@ public record KeyRange(ByteString start, @Nullable ByteString end) {
     }
 
     /** The lower of two keys; null stands for no key. */
-    static @Nullable ByteString least(@Nullable ByteString one, @Nullable ByteString other) {
+    public static @Nullable ByteString least(@Nullable ByteString one, @Nullable ByteString other) {
         if (one == null || other == null) {
             return one == null ? other : one;
         }

@@ -61,7 +61,7 @@ public final class KeyText {
     }
 
     /** The start of a key for a report of damage: as text if it is printable ASCII, else in hexadecimal. */
-    static String describe(ByteString key) {
+    public static String describe(ByteString key) {
         ByteString start = key.size() > DESCRIBED_BYTES_MAX ? key.substring(0, DESCRIBED_BYTES_MAX) : key;
         boolean text = true;
         for (int i = 0; i < start.size(); i++) {

@@ -13,9 +13,9 @@ public final class KvException extends Exception {
         FUTURE_REVISION,
         KEY_NOT_FOUND,
         LEASE_NOT_FOUND,
-        /** See {@link ResponseMemory}. */
+        /** See {@code ResponseMemory}. */
         RESPONSE_TOO_LARGE,
-        /** See {@link PrefixQuotas}. The message names the prefix and the limit. */
+        /** See {@code PrefixQuotas}. The message names the prefix and the limit. */
         QUOTA_EXCEEDED,
     }
 
@@ -25,7 +25,7 @@ public final class KvException extends Exception {
         this(reason, reason.name());
     }
 
-    KvException(Reason reason, String message) {
+    public KvException(Reason reason, String message) {
         // No stack trace, because this is an expected outcome and not a fault.
         super(message, null, false, false);
         this.reason = reason;

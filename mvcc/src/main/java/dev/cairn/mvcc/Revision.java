@@ -6,7 +6,7 @@ package dev.cairn.mvcc;
  */
 public record Revision(long main, long sub) implements Comparable<Revision> {
     /** Not greater than any revision. */
-    static final Revision FIRST = new Revision(0, 0);
+    public static final Revision FIRST = new Revision(0, 0);
 
     @Override
     public int compareTo(Revision other) {
@@ -15,7 +15,7 @@ public record Revision(long main, long sub) implements Comparable<Revision> {
     }
 
     /** Whether this revision can directly follow the other one in a history without gaps. */
-    boolean follows(Revision other) {
+    public boolean follows(Revision other) {
         return main == other.main ? sub == other.sub + 1 : main == other.main + 1 && sub == 0;
     }
 

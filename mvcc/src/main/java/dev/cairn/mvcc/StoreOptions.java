@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 /**
  * The settings of a store. Immutable. Start with {@link #lmdb} or {@link #of} and change individual settings.
  *
- * @param backend opens the storage; called once by each {@link MvccStore#open}
+ * @param backend opens the storage; called once by each {@code MvccStore.open}
  * @param flushIntervalNanos the maximum time for which an applied entry is only in memory, as long as the flusher keeps
  *     up
  * @param flushOperationsMax the number of changes in memory that starts a flush before the interval is over
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  *     if their keys and values take a twentieth of it, a flush starts before the interval is over
  * @param compactionBatchMax the maximum number of revisions that one compaction transaction examines
  * @param compactionPauseNanos the minimum time between two compaction transactions
- * @param indexBytesMax the memory for changes of the key index, in bytes; see {@link BufferedIndex}
+ * @param indexBytesMax the memory for changes of the key index, in bytes; see {@code BufferedIndex}
  * @param onFailure called once when the backend fails (disk full, I/O error, damage), on the thread that detects it;
  *     the store accepts no writes from then on
  * @param meter receives measurements of the store

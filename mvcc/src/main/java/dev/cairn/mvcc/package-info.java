@@ -1,31 +1,35 @@
 /**
- * The MVCC store: every revision of every key. Changes are first kept in an in-memory overlay and then flushed to a
- * backend (LMDB).
+ * The MVCC store: every revision of every key. This package holds the values, settings and interfaces that the store
+ * shares with its users. It is all that leases, watches and users need of it.
  *
- * <p>Start with {@link dev.cairn.mvcc.MvccStore}, the entry point, which documents threading and log entries. Then read
- * {@code Overlay} (what readers see during a flush), {@code ReadView} (how a key is read at a revision) and
- * {@code Layout} (how data is stored). {@code Compactor} and {@code StoreFlusher} document the background work.
+ * <p>Start with {@code MvccStore} in the package {@code store}, which is the entry point and describes the path of a
+ * request. Then read {@link dev.cairn.mvcc.Revision}, {@link dev.cairn.mvcc.KeyRange} and
+ * {@link dev.cairn.mvcc.Tables}.
  *
- * <p><b>Writes.</b> The apply loop opens a {@code WriteScope}. It looks up the newest version of the key, adds the new
- * version to the active generation of the overlay and publishes the revision. Within about 100 ms, the flusher freezes
- * the generation between two log entries, writes it to the backend in one durable transaction together with the applied
- * index, and drops it.
+ * <p>Each of the following packages uses only those listed after it, this one, {@code backend} (the storage) and
+ * {@code compression}.
  *
- * <p><b>Reads</b> take the current revision, a view of the overlay and a backend transaction, in this order, and then
- * check the compacted revision. A {@code RangeCursor} merges the overlay with the table of keys. Values are read only
- * for keys that are returned. Keys that are only counted are summed up from chunks, see {@code KeyCounts}. No resources
- * are held when the call returns, unless a part of the response is deferred, see {@code DeferredRange}.
- *
- * <p><b>Leases.</b> After the store was opened, a {@code LeaseKeyScan} visits all keys while the store already serves
- * reads and writes. It attaches the keys to their leases and counts them.
- *
- * <p><b>Replacement.</b> A {@link dev.cairn.mvcc.StoreLoader} writes a complete store received from elsewhere to a
- * separate location. {@link dev.cairn.mvcc.MvccStore#replace} then puts it in place of the current one.
+ * <pre>
+ * store        the entry point
+ * write        puts, deletions, transactions, the keys of leases
+ * flush        the writer of the backend; defragmentation
+ * inspection   checks of a store that is not in use
+ * snapshot     export and import in the form of etcd's buckets
+ * compaction   removal of old revisions; the digest of HashKV
+ * recovery     the state at a start
+ * accounting   quotas and usage by prefix
+ * range        range requests and long results
+ * view         consistent reads at a revision
+ * index        index changes and key counts in memory
+ * overlay      changes that are not flushed yet
+ * format       encodings and checksums
+ * </pre>
  *
  * <p><b>Threads.</b> The apply loop is the only writer of the overlay. The holder of the flusher's lock is the only
- * writer of the backend. Reads run on any thread and never wait for either.
+ * writer of the backend. Reads run on any thread and never wait for either. The values in this package are immutable;
+ * each interface names the threads that call it.
  *
- * <p>This package does not depend on Raft, on RPCs or on lmdbjava.
+ * <p>The module does not depend on Raft or on RPCs.
  */
 @NullMarked
 package dev.cairn.mvcc;

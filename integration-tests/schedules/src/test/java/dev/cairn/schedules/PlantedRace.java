@@ -32,7 +32,7 @@ enum PlantedRace {
             700,
             "one revision",
             new Edit(
-                    Sources.STORE + "StoreState.java",
+                    Sources.STORE + "view/StoreState.java",
                     "return new ReadView(view, at.backend().read(), at.counts(), revisions, failure);",
                     "ReadTxn txn = at.backend().read();"
                             + " return new ReadView(at.overlay().view(), txn, at.counts(), revisions, failure);")),
@@ -42,11 +42,11 @@ enum PlantedRace {
             16,
             "no end",
             new Edit(
-                    Sources.STORE + "WriteScope.java",
+                    Sources.STORE + "write/WriteScope.java",
                     "view.close();\n            flusher.flushPart();",
                     "flusher.flushPart(); view.close();"),
             new Edit(
-                    Sources.STORE + "StoreFlusher.java",
+                    Sources.STORE + "flush/StoreFlusher.java",
                     "return state.backend().defragment(throttle);",
                     "state.backend().defragment(throttle).close(); return () -> {};")),
     /** The thread that runs the Raft loop misses input that arrives during its turn. */

@@ -3,11 +3,11 @@ package dev.cairn.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.MvccStore;
-import dev.cairn.mvcc.StoreImage;
 import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.mvcc.StoreReplacement;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.snapshot.StoreImage;
+import dev.cairn.mvcc.snapshot.StoreReplacement;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.mvccpb.KeyValue;

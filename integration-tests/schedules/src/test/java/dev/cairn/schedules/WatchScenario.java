@@ -2,10 +2,10 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.mvcc.StoreReplacement;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.snapshot.StoreReplacement;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.thread.DutyThread;
 import dev.cairn.watch.HeaderSource;
 import dev.cairn.watch.WatchHub;

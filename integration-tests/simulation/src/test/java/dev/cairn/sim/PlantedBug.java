@@ -1,6 +1,6 @@
 package dev.cairn.sim;
 
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import java.util.List;

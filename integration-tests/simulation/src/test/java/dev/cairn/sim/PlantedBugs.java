@@ -1,7 +1,7 @@
 package dev.cairn.sim;
 
 import dev.cairn.mvcc.AppliedState;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;

@@ -3,7 +3,7 @@ package dev.cairn.sim;
 import com.google.protobuf.MessageLite;
 import dev.cairn.lease.Renewal;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.RangeResult;
+import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.testing.history.HistoryCheck;

@@ -8,7 +8,7 @@ import dev.cairn.member.MemberCore;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.mvcc.Event;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.cairnpb.QuotaUsage;

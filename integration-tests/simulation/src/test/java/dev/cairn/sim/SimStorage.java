@@ -2,9 +2,9 @@ package dev.cairn.sim;
 
 import dev.cairn.files.Directories;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.SnapshotMetadata;

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.mvcc.EtcdRevision;
+import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.server.backup.DatabaseWriter;
 import dev.cairn.server.backup.TableSource;

@@ -9,7 +9,7 @@ import dev.cairn.it.cluster.Group;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.mvcc.EtcdRevision;
+import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;

@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.backup.DatabaseFile;
 import dev.cairn.server.backup.DatabaseWriter;
 import dev.cairn.server.defragment.Defragmentation;

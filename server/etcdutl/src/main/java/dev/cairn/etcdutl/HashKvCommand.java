@@ -2,7 +2,7 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.backup.DatabaseHash;
 import dev.cairn.server.directory.StoppedMember;

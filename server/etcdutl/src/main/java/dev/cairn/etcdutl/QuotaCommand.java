@@ -3,7 +3,7 @@ package dev.cairn.etcdutl;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.cairn.mvcc.KeyText;
-import dev.cairn.mvcc.PrefixQuotas;
+import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaUsage;

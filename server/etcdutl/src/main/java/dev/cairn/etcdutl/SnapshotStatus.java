@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
-import dev.cairn.mvcc.EtcdRevision;
+import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

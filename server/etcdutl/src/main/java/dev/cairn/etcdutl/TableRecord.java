@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import dev.cairn.mvcc.EtcdRevision;
 import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.authpb.Role;
 import dev.cairn.proto.authpb.User;

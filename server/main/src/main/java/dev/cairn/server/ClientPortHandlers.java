@@ -3,7 +3,7 @@ package dev.cairn.server;
 import com.google.protobuf.ByteString;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.RangeResult;
+import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.server.api.Completion;

@@ -8,7 +8,7 @@ import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.access.RootProposer;
 import dev.cairn.server.access.TokenProvider;
 import dev.cairn.server.access.TokenProviders;

@@ -5,7 +5,7 @@ import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.lease.Lessor;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.access.Access;
 import dev.cairn.server.access.AppliedIndexWaits;
 import dev.cairn.server.access.RootTokens;

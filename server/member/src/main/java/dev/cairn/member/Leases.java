@@ -3,7 +3,7 @@ package dev.cairn.member;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.access.RootProposer;
 import dev.cairn.server.api.LeaseRenewals;
 import dev.cairn.server.apply.LeaseMemory;

@@ -1,6 +1,6 @@
 package dev.cairn.member;
 
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.server.membership.MemberIdentity;

@@ -1,6 +1,6 @@
 package dev.cairn.member;
 
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.server.api.ResponseHeaders;

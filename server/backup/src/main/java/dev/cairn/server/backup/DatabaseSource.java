@@ -3,7 +3,7 @@ package dev.cairn.server.backup;
 import dev.cairn.bbolt.BoltFormat;
 import dev.cairn.bbolt.BoltPlan;
 import dev.cairn.bbolt.BoltWriter;
-import dev.cairn.mvcc.StoreImage;
+import dev.cairn.mvcc.snapshot.StoreImage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

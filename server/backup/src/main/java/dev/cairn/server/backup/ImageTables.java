@@ -1,9 +1,9 @@
 package dev.cairn.server.backup;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.StoreImage;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
+import dev.cairn.mvcc.snapshot.StoreImage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 

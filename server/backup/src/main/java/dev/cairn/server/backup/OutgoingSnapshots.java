@@ -1,7 +1,7 @@
 package dev.cairn.server.backup;
 
-import dev.cairn.mvcc.MvccStore;
-import dev.cairn.mvcc.StoreImage;
+import dev.cairn.mvcc.snapshot.StoreImage;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.SnapshotSource;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.Snapshot;

@@ -2,7 +2,7 @@ package dev.cairn.server.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.cairn.mvcc.EtcdRevision;
+import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.server.backup.AddedPairs.Preference;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.ConfStateFormat;

@@ -2,8 +2,8 @@ package dev.cairn.server.backup;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.crypto.Digests;
-import dev.cairn.mvcc.MvccStore;
-import dev.cairn.mvcc.StoreImage;
+import dev.cairn.mvcc.snapshot.StoreImage;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;

@@ -1,6 +1,6 @@
 package dev.cairn.server.backup;
 
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import dev.cairn.server.api.EtcdError;
 import io.grpc.stub.ServerCallStreamObserver;

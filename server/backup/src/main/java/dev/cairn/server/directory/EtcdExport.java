@@ -1,8 +1,8 @@
 package dev.cairn.server.directory;
 
 import dev.cairn.mvcc.AppliedState;
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.server.api.StartException;
 import dev.cairn.server.backup.DatabaseExport;

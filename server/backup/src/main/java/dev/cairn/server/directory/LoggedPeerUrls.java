@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.mvcc.AppliedState;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.Entry;

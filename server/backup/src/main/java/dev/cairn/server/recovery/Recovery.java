@@ -2,8 +2,8 @@ package dev.cairn.server.recovery;
 
 import dev.cairn.member.RecoveredState;
 import dev.cairn.mvcc.AppliedState;
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;

@@ -2,8 +2,8 @@ package dev.cairn.server.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.cairn.mvcc.EtcdRevision;
 import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.format.EtcdRevision;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltFormat;
 import dev.cairn.bbolt.BoltPlan;
 import dev.cairn.bbolt.BoltWriter;
-import dev.cairn.mvcc.EtcdRevision;
+import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,9 +3,9 @@ package dev.cairn.server.install;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.SnapshotSource;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.raft.message.ConfState;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.AppliedState;
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.mvcc.StoreReplacement;
 import dev.cairn.mvcc.Tables;
+import dev.cairn.mvcc.snapshot.StoreReplacement;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Message;

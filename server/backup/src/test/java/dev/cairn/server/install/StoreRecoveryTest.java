@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;

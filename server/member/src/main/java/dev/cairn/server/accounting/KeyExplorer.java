@@ -2,10 +2,10 @@ package dev.cairn.server.accounting;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
-import dev.cairn.mvcc.KeyReader;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.range.KeyReader;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.cairnpb.BrowseRequest;
 import dev.cairn.proto.cairnpb.HistoryResponse;
 import dev.cairn.proto.cairnpb.KeyEntry;

@@ -3,7 +3,7 @@ package dev.cairn.server.accounting;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.QuotaUsage;

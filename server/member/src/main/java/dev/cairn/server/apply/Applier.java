@@ -7,7 +7,7 @@ import dev.cairn.failpoint.FailPoint;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;

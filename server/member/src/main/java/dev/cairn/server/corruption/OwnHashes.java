@@ -2,7 +2,7 @@ package dev.cairn.server.corruption;
 
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import java.util.List;
 
 /** The hashes of this member's store. Thread-safe; slow. */

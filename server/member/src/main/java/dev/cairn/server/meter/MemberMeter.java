@@ -1,7 +1,7 @@
 package dev.cairn.server.meter;
 
 import dev.cairn.lease.LeaseMeter;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.EtcdVersion;

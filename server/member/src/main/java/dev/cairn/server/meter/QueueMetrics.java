@@ -1,6 +1,6 @@
 package dev.cairn.server.meter;
 
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.apply.LeaseMemory;
 import dev.cairn.server.metrics.CairnMetrics;
 import dev.cairn.server.thread.QueueView;

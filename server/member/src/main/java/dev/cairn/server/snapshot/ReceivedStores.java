@@ -1,6 +1,6 @@
 package dev.cairn.server.snapshot;
 
-import dev.cairn.mvcc.StoreReplacement;
+import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.raft.message.SnapshotMetadata;
 import java.io.IOException;
 

@@ -7,7 +7,7 @@ import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.lease.Lessor;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.access.TokenProviders;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.metrics.Metrics;

@@ -3,9 +3,9 @@ package dev.cairn.server.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.server.api.Completion;

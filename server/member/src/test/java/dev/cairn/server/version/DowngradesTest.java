@@ -2,9 +2,9 @@ package dev.cairn.server.version;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.membership.Cluster;

@@ -2,7 +2,7 @@ package dev.cairn.server.rpc;
 
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmResponse;

@@ -2,8 +2,8 @@ package dev.cairn.server.rpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import dev.cairn.mvcc.DeferredRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.range.DeferredRange;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

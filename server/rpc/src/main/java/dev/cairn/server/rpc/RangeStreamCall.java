@@ -2,8 +2,8 @@ package dev.cairn.server.rpc;
 
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.RangeReader;
-import dev.cairn.mvcc.RangeResult;
+import dev.cairn.mvcc.range.RangeReader;
+import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.ResponseHeaders;

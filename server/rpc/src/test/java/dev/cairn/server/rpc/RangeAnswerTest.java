@@ -3,7 +3,7 @@ package dev.cairn.server.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.RangeResult;
+import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;

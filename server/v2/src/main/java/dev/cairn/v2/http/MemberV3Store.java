@@ -1,7 +1,7 @@
 package dev.cairn.v2.http;
 
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
+import dev.cairn.mvcc.range.ResponseMemory;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;

@@ -1,8 +1,8 @@
 package dev.cairn.server.backup.archive;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.MvccStore;
-import dev.cairn.mvcc.RevisionTail;
+import dev.cairn.mvcc.snapshot.RevisionTail;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.backup.archive.BackupDirectory.Segment;
 import java.io.IOException;
 import java.util.ArrayDeque;

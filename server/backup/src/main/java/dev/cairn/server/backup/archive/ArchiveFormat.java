@@ -2,7 +2,7 @@ package dev.cairn.server.backup.archive;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Revision;
-import dev.cairn.mvcc.RevisionTail;
+import dev.cairn.mvcc.snapshot.RevisionTail;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

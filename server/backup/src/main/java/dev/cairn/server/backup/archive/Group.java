@@ -1,7 +1,7 @@
 package dev.cairn.server.backup.archive;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.RevisionTail;
+import dev.cairn.mvcc.snapshot.RevisionTail;
 import java.util.List;
 
 /**

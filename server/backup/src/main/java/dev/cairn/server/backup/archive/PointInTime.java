@@ -1,8 +1,8 @@
 package dev.cairn.server.backup.archive;
 
-import dev.cairn.mvcc.EtcdRevision;
-import dev.cairn.mvcc.KeyValueFields;
-import dev.cairn.mvcc.RevisionTail;
+import dev.cairn.mvcc.format.EtcdRevision;
+import dev.cairn.mvcc.format.KeyValueFields;
+import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.proto.leasepb.Lease;
 import dev.cairn.server.backup.AddedPairs;
 import dev.cairn.server.backup.AddedPairs.Preference;

@@ -1,7 +1,7 @@
 package dev.cairn.server.backup.schedule;
 
 import dev.cairn.bbolt.BoltFile;
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.backup.DatabaseExport;
 import dev.cairn.server.backup.DatabaseFile;
 import dev.cairn.server.backup.archive.BackupDirectory;

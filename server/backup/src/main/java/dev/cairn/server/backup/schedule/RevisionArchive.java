@@ -1,10 +1,10 @@
 package dev.cairn.server.backup.schedule;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.KeyValueFields;
-import dev.cairn.mvcc.MvccStore;
-import dev.cairn.mvcc.RevisionTail;
 import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.format.KeyValueFields;
+import dev.cairn.mvcc.snapshot.RevisionTail;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.backup.archive.ArchiveEnd;
 import dev.cairn.server.backup.archive.BackupDirectory;
 import dev.cairn.server.backup.archive.Group;

@@ -1,6 +1,6 @@
 package dev.cairn.server.backup.schedule;
 
-import dev.cairn.mvcc.MvccStore;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.backup.archive.BackupDirectory;
 import dev.cairn.server.backup.archive.BackupDirectory.Full;
 import dev.cairn.server.config.BackupSettings;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Revision;
-import dev.cairn.mvcc.RevisionTail;
+import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.MvccStore;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.server.backup.archive.ArchiveException;
 import dev.cairn.server.backup.archive.BackupDirectory.Segment;

@@ -1,0 +1,180 @@
+package dev.cairn.mvcc.accounting;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.KeyText;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.Tables;
+import dev.cairn.mvcc.format.KeyState;
+import dev.cairn.mvcc.view.RangeCursor;
+import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.StoreState;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.cairnpb.QuotaUsage;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits on the live keys under a prefix, and on the bytes of those keys and their values. Confined to the apply loop,
+ * except for {@link #list} and {@link #isEmpty}.
+ *
+ * <p>Only the limits are stored, as rows of the bucket {@code cluster}, so snapshots and backups carry them. The usage
+ * is counted when a quota is set or loaded, and follows each write. Both depend on the log alone, so all members refuse
+ * the same writes.
+ */
+public final class PrefixQuotas {
+    public static final int QUOTAS_MAX = 1000;
+    public static final int PREFIX_BYTES_MAX = 1024;
+
+    private static final ByteString ROW_PREFIX = ByteString.copyFromUtf8("cairn/quota/");
+
+    private final StoreState state;
+
+    /** Replaced as a whole. */
+    private volatile NavigableMap<ByteString, Account> accounts = new TreeMap<>(KeyRange.KEY_ORDER);
+
+    /** A quota and its usage. */
+    static final class Account {
+        final KeyRange range;
+        volatile PrefixQuota quota;
+        final AtomicLong keys = new AtomicLong();
+        final AtomicLong bytes = new AtomicLong();
+
+        /** The quota with the longest prefix that this one's begins with. */
+        @Nullable
+        Account enclosing;
+
+        private Account(PrefixQuota quota) {
+            this.quota = quota;
+            this.range = KeyRange.ofPrefix(quota.getPrefix());
+        }
+
+        private QuotaUsage usage() {
+            return QuotaUsage.newBuilder()
+                    .setQuota(quota)
+                    .setKeys(keys.get())
+                    .setBytes(bytes.get())
+                    .build();
+        }
+    }
+
+    PrefixQuotas(StoreState state) {
+        this.state = state;
+    }
+
+    public boolean isEmpty() {
+        return accounts.isEmpty();
+    }
+
+    /** In the order of the prefixes. */
+    public List<QuotaUsage> list() {
+        return accounts.values().stream().map(Account::usage).toList();
+    }
+
+    /** Whether setting this quota deletes that of its prefix. */
+    public static boolean isDeletion(PrefixQuota quota) {
+        return (quota.getMaxKeys() | quota.getMaxBytes() | quota.getSoftKeys() | quota.getSoftBytes()) == 0;
+    }
+
+    public void restore(Tables tables) {
+        NavigableMap<ByteString, Account> loaded = new TreeMap<>(KeyRange.KEY_ORDER);
+        tables.forEach(Table.CLUSTER, (row, value) -> {
+            if (row.startsWith(ROW_PREFIX)) {
+                try {
+                    PrefixQuota quota = PrefixQuota.parseFrom(value);
+                    loaded.put(quota.getPrefix(), counted(quota));
+                } catch (InvalidProtocolBufferException e) {
+                    throw state.failure().damaged("invalid row " + KeyText.of(row) + " in bucket cluster");
+                }
+            }
+        });
+        publish(loaded);
+    }
+
+    public QuotaUsage set(PrefixQuota quota, Tables tables) throws KvException {
+        ByteString row = ROW_PREFIX.concat(quota.getPrefix());
+        NavigableMap<ByteString, Account> changed = new TreeMap<>(accounts);
+        if (isDeletion(quota)) {
+            Account removed = changed.remove(quota.getPrefix());
+            tables.delete(Table.CLUSTER, row);
+            publish(changed);
+            return removed == null ? QuotaUsage.getDefaultInstance() : removed.usage();
+        }
+        if (changed.size() >= QUOTAS_MAX && !changed.containsKey(quota.getPrefix())) {
+            throw new KvException(KvException.Reason.QUOTA_EXCEEDED, "a cluster has at most " + QUOTAS_MAX + " quotas");
+        }
+        Account account = changed.computeIfAbsent(quota.getPrefix(), prefix -> counted(quota));
+        account.quota = quota;
+        tables.put(Table.CLUSTER, row, quota.toByteString());
+        publish(changed);
+        return account.usage();
+    }
+
+    /** Reads the index only. */
+    private Account counted(PrefixQuota quota) {
+        Account account = new Account(quota);
+        try (ReadView view = state.open();
+                RangeCursor cursor = view.range(account.range, state.current())) {
+            while (cursor.next()) {
+                ByteString key = cursor.key();
+                account.keys.incrementAndGet();
+                account.bytes.addAndGet((long) key.size() + cursor.valueBytes(key));
+            }
+        }
+        return account;
+    }
+
+    private void publish(NavigableMap<ByteString, Account> next) {
+        Account before = null;
+        for (Account account : next.values()) {
+            account.enclosing = covering(before, account.quota.getPrefix());
+            before = account;
+        }
+        accounts = next;
+    }
+
+    /** The quota with the longest prefix of the key. The others are reached by {@link Account#enclosing}. */
+    @Nullable
+    Account innermost(ByteString key) {
+        Map.Entry<ByteString, Account> floor = accounts.floorEntry(key);
+        return floor == null ? null : covering(floor.getValue(), key);
+    }
+
+    /** Each prefix of a key is also one of everything that sorts between the two. */
+    private static @Nullable Account covering(@Nullable Account floor, ByteString key) {
+        Account account = floor;
+        while (account != null && !account.range.contains(key)) {
+            account = account.enclosing;
+        }
+        return account;
+    }
+
+    /**
+     * Counts a write. Call before it is added to the view.
+     *
+     * @param value null for a deletion
+     */
+    public void written(ReadView view, ByteString key, @Nullable KeyState old, @Nullable ByteString value) {
+        Account first = innermost(key);
+        if (first == null) {
+            return;
+        }
+        long before = liveBytes(view, key, old);
+        long after = value == null ? 0 : (long) key.size() + value.size();
+        for (Account account = first; account != null; account = account.enclosing) {
+            account.keys.addAndGet(Long.signum(after) - Long.signum(before));
+            account.bytes.addAndGet(after - before);
+        }
+    }
+
+    /** The bytes of key and value. Keys are never empty, so this is 0 exactly if the key does not exist. */
+    static long liveBytes(ReadView view, ByteString key, @Nullable KeyState version) {
+        return version == null || version.tombstone() ? 0 : (long) key.size() + view.valueBytes(key, version);
+    }
+}

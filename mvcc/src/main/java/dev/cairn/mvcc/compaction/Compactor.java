@@ -1,0 +1,372 @@
+package dev.cairn.mvcc.compaction;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.StoreMeter;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.backend.Cursor;
+import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.mvcc.format.DictionaryTable;
+import dev.cairn.mvcc.format.KeyState;
+import dev.cairn.mvcc.format.Layout;
+import dev.cairn.mvcc.format.RevisionRecord;
+import dev.cairn.mvcc.view.CompactionPins;
+import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.SmallTables;
+import dev.cairn.mvcc.view.StoreState;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes superseded revisions from the backend, a small batch at a time.
+ *
+ * <p><b>States.</b> Requested (the apply loop has hidden the old revisions, see {@link StoreState#compact}) &rarr;
+ * durable (the request has been flushed, together with every revision up to it) &rarr; hashing (if wanted) &rarr;
+ * removing &rarr; finished (recorded in {@code meta}). A compaction starts only after its request is durable. After a
+ * crash it is repeated from its first batch, which finds nothing to remove where it has already been.
+ *
+ * <p><b>Index.</b> A compaction also waits until the index in the backend is complete up to its revision, because what
+ * is missing there is computed from revisions after a crash ({@code BufferedIndex}).
+ *
+ * <p><b>What is removed.</b> A compaction at C examines every revision from the last compaction, inclusive, to C. It
+ * removes:
+ *
+ * <ul>
+ *   <li>the predecessor of each, since it is superseded at C;
+ *   <li>each tombstone below C, and the key's entry if the tombstone is still its newest version. A tombstone exactly
+ *       at C stays for the next compaction, as in etcd.
+ * </ul>
+ *
+ * <p>Each record names its key id and predecessor, so the cost depends on the number of revisions examined and not on
+ * the size of the store. Reads and writes at revisions of C and above never need what is removed: see {@link ReadView}
+ * and {@code WriteScope}.
+ *
+ * <p><b>Holds.</b> While a reader such as a {@code StoreImage} holds revisions ({@link CompactionPins}), nothing from
+ * the first held revision on is examined.
+ *
+ * <p><b>Threads.</b> {@link #request} is called by the apply loop; everything else by the thread that has the flusher's
+ * lock.
+ *
+ * <p><b>Digests.</b> Requests are processed one after the other, and each stores its digest. So the members of a
+ * cluster return the same digest for a compacted revision, however far each of them has come. Only a compaction that is
+ * resumed after a restart stores none: some of what it should hash may already be removed. (etcd stores none either
+ * when the previous compaction was still running.)
+ *
+ * <p><b>Bound.</b> At most {@link #WAITING_MAX} requests wait. A further one is merged with the last, and the merged
+ * request stores no digest.
+ */
+public final class Compactor {
+    /** A hashing step covers this many times the revisions of a removal step, because hashing only reads. */
+    private static final int HASHED_PER_REVISION_REMOVED = 10;
+
+    private static final int WAITING_MAX = 64;
+
+    private final StoreState state;
+    private final KvHashes hashes;
+    private final CompactionPins pins;
+    private final StoreMeter meter;
+    private final int batchMax;
+
+    private final Object lock = new Object();
+
+    // Guarded by the lock.
+    private final Deque<Request> waiting = new ArrayDeque<>();
+    private final List<Waiter> waiters = new ArrayList<>();
+    private long finished;
+
+    // Guarded by the flusher's lock.
+    private long durable;
+    private @Nullable Run run;
+
+    /**
+     * A requested compaction.
+     *
+     * @param from the compacted revision before it
+     */
+    private record Request(long revision, long from, boolean hashed) {}
+
+    private record Waiter(long revision, Runnable whenRemoved) {}
+
+    /** The compaction in progress. */
+    private static final class Run {
+        final Request request;
+
+        @Nullable
+        KvHash hash;
+
+        byte[] position;
+        final long startedNanos = System.nanoTime();
+        long removed;
+
+        Run(Request request) {
+            this.request = request;
+            this.hash = request.hashed() ? KvHash.ofCompaction(request.revision(), request.from()) : null;
+            this.position = Layout.revisionKey(Math.max(0, request.from()), 0);
+        }
+    }
+
+    /** Resumes the request found in the backend if it was not finished. */
+    public Compactor(
+            StoreState state,
+            KvHashes hashes,
+            CompactionPins pins,
+            StoreOptions options,
+            long finished,
+            long scheduled) {
+        this.state = state;
+        this.hashes = hashes;
+        this.pins = pins;
+        this.meter = options.meter();
+        this.batchMax = options.compactionBatchMax();
+        this.finished = finished;
+        this.durable = scheduled;
+        if (scheduled > finished) {
+            waiting.add(new Request(scheduled, finished, false));
+        }
+    }
+
+    /**
+     * Called when the store was replaced by one with these compactions. Drops the current and all waiting requests,
+     * because the new store includes every compaction requested here. Flusher's lock.
+     */
+    public void restart(long finishedThere, long scheduledThere) {
+        run = null;
+        durable = scheduledThere;
+        List<Runnable> due;
+        synchronized (lock) {
+            waiting.clear();
+            finished = finishedThere;
+            if (scheduledThere > finishedThere) {
+                waiting.add(new Request(scheduledThere, finishedThere, false));
+            }
+            due = dueWaiters(finishedThere);
+        }
+        due.forEach(Runnable::run);
+    }
+
+    /** Removes the waiters whose compaction is finished, and returns their callbacks. The caller has the lock. */
+    private List<Runnable> dueWaiters(long revision) {
+        List<Runnable> due = new ArrayList<>();
+        waiters.removeIf(waiter -> {
+            boolean served = waiter.revision() <= revision;
+            if (served) {
+                due.add(waiter.whenRemoved());
+            }
+            return served;
+        });
+        return due;
+    }
+
+    /** Adds a request that the apply loop has just written to {@code meta}. */
+    public void request(long revision, long from, @Nullable Runnable whenRemoved) {
+        synchronized (lock) {
+            Request last = waiting.size() < WAITING_MAX ? null : waiting.removeLast();
+            waiting.addLast(
+                    last == null ? new Request(revision, from, true) : new Request(revision, last.from(), false));
+            if (whenRemoved != null) {
+                waiters.add(new Waiter(revision, whenRemoved));
+            }
+        }
+    }
+
+    /** Called when a flush has made the request for this revision durable, and all requests before it. */
+    public void durable(long revision) {
+        durable = revision;
+    }
+
+    /** The revision of the last finished compaction. */
+    public long finished() {
+        synchronized (lock) {
+            return finished;
+        }
+    }
+
+    /** Whether there is a batch to process now. */
+    public boolean isPending() {
+        return run != null || startable() != null;
+    }
+
+    private @Nullable Request startable() {
+        synchronized (lock) {
+            Request first = waiting.peekFirst();
+            return first != null && first.revision() <= durable ? first : null;
+        }
+    }
+
+    /** The revision of the last request that a flush has made durable. Flusher's lock. */
+    public long durable() {
+        return durable;
+    }
+
+    /** Whether the current compaction waits for a reader that needs what it would remove. Flusher's lock. */
+    public boolean isHeld() {
+        return run != null && run.hash == null && isHeld(run);
+    }
+
+    private boolean isHeld(Run current) {
+        Revision next = Layout.revisionAt(ByteBuffer.wrap(current.position), 0);
+        return next.main() <= current.request.revision() && next.main() >= pins.firstHeld(current.request.revision());
+    }
+
+    /** Processes one batch. Returns false if there is nothing that can be done now. */
+    public boolean step() {
+        if (run == null) {
+            Request next = startable();
+            if (next == null) {
+                return false;
+            }
+            if (!state.backend().isIndexed(next.revision())) {
+                state.backend().writeSome();
+                return true;
+            }
+            synchronized (lock) {
+                // If another request was merged into this one in the meantime, the result is not durable yet and stays
+                // in the queue.
+                if (!next.equals(waiting.peekFirst())) {
+                    return true;
+                }
+                waiting.removeFirst();
+            }
+            run = new Run(next);
+        }
+        Run current = run;
+        if (current.hash != null) {
+            hash(current, current.hash);
+            return true;
+        }
+        if (isHeld(current)) {
+            return false;
+        }
+        if (removeBatch(current)) {
+            run = null;
+            finish(current);
+        }
+        return true;
+    }
+
+    private void hash(Run current, KvHash hash) {
+        try (ReadView view = state.stored()) {
+            if (hash.step(view, (long) batchMax * HASHED_PER_REVISION_REMOVED)) {
+                Request request = current.request;
+                hashes.store(new KvHashes.Stored(request.revision(), request.from(), hash.value()));
+                current.hash = null;
+            }
+        }
+    }
+
+    /** What one revision's record says about the versions to remove. */
+    private record Look(
+            Revision revision,
+            Revision id,
+            int step,
+            @Nullable Revision previous,
+            @Nullable ByteString tombstoneKey) {}
+
+    private boolean removeBatch(Run current) {
+        long started = System.nanoTime();
+        long firstHeld = pins.firstHeld(current.request.revision());
+        try (WriteTxn txn = state.backend().write()) {
+            FailPoint.COMPACT_AFTER_ACQUIRED_BATCH_TX_LOCK.hit();
+            List<Look> batch = look(txn, current, firstHeld);
+            DictionaryTable dictionaries = DictionaryTable.read(txn);
+            long removed = 0;
+            for (Look look : batch) {
+                removed += remove(txn, dictionaries, look, current.request.revision());
+            }
+            dictionaries.write(txn);
+            current.removed += removed;
+            boolean completed = batch.size() < batchMax && firstHeld > current.request.revision();
+            if (completed) {
+                FailPoint.COMPACT_BEFORE_SET_FINISHED_COMPACT.hit();
+                SmallTables.write(
+                        txn,
+                        SmallTables.stored(Table.META),
+                        Layout.META_FINISHED_COMPACTION,
+                        Layout.compaction(current.request.revision()));
+            } else if (batch.size() < batchMax) {
+                current.position = Layout.revisionKey(firstHeld, 0);
+            } else {
+                Revision last = batch.get(batch.size() - 1).revision();
+                current.position = Layout.revisionKey(last.main(), last.sub() + 1);
+            }
+            if (completed || removed > 0) {
+                FailPoint.COMPACT_BEFORE_COMMIT_BATCH.hit();
+                txn.commit();
+                state.refreshSavedBytes();
+                FailPoint.COMPACT_AFTER_COMMIT_BATCH.hit();
+                meter.onCompactionStep(System.nanoTime() - started, removed);
+            }
+            if (completed) {
+                FailPoint.COMPACT_AFTER_SET_FINISHED_COMPACT.hit();
+            }
+            return completed;
+        }
+    }
+
+    private List<Look> look(WriteTxn txn, Run current, long firstHeld) {
+        List<Look> batch = new ArrayList<>();
+        try (Cursor cursor = txn.cursor(Layout.REV)) {
+            boolean found = cursor.seek(current.position);
+            while (found && batch.size() < batchMax) {
+                Revision at = Layout.revisionAt(cursor.key(), 0);
+                if (at.main() > current.request.revision() || at.main() >= firstHeld) {
+                    break;
+                }
+                ByteBuffer record = cursor.value();
+                ByteString key = RevisionRecord.isTombstone(record) ? RevisionRecord.keyOf(record) : null;
+                batch.add(new Look(
+                        at,
+                        RevisionRecord.idOf(at, record),
+                        Layout.stepOf(record),
+                        RevisionRecord.previousOf(record),
+                        key));
+                found = cursor.next();
+            }
+        }
+        return batch;
+    }
+
+    private static long remove(WriteTxn txn, DictionaryTable dictionaries, Look look, long compacted) {
+        long removed = 0;
+        Revision previous = look.previous();
+        if (previous != null) {
+            // In a store of format 1 every version is a milestone, and all have step 0.
+            boolean milestone = Layout.followsMilestone(look.step()) || Layout.isMilestone(look.step());
+            removed += removeRevision(txn, dictionaries, look.id(), previous, milestone);
+        }
+        ByteString key = look.tombstoneKey();
+        if (key != null && look.revision().main() < compacted) {
+            removed += removeRevision(txn, dictionaries, look.id(), look.revision(), Layout.isMilestone(look.step()));
+            ByteBuffer entry = ReadView.IDX.get(txn, key);
+            if (entry != null && KeyState.revisionAt(entry).equals(look.revision())) {
+                ReadView.IDX.delete(txn, key);
+            }
+        }
+        return removed;
+    }
+
+    private static long removeRevision(
+            WriteTxn txn, DictionaryTable dictionaries, Revision id, Revision revision, boolean milestone) {
+        if (milestone) {
+            txn.delete(Layout.HIST, Layout.histKey(id, revision));
+        }
+        return dictionaries.deleteRevision(txn, revision) ? 1 : 0;
+    }
+
+    private void finish(Run completed) {
+        long revision = completed.request.revision();
+        List<Runnable> due;
+        synchronized (lock) {
+            finished = revision;
+            due = dueWaiters(revision);
+        }
+        meter.onCompactionFinished(revision, System.nanoTime() - completed.startedNanos, completed.removed);
+        due.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,549 @@
+package dev.cairn.mvcc.flush;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.mvcc.Flusher;
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.backend.Backend;
+import dev.cairn.mvcc.backend.BackendException;
+import dev.cairn.mvcc.backend.Retired;
+import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.mvcc.compaction.Compactor;
+import dev.cairn.mvcc.format.ChecksummedBackend;
+import dev.cairn.mvcc.format.KeyState;
+import dev.cairn.mvcc.format.KeyTable;
+import dev.cairn.mvcc.format.Layout;
+import dev.cairn.mvcc.format.RevisionWriter;
+import dev.cairn.mvcc.format.Version;
+import dev.cairn.mvcc.index.BufferedIndex;
+import dev.cairn.mvcc.index.KeyCounts;
+import dev.cairn.mvcc.overlay.ChangeList;
+import dev.cairn.mvcc.overlay.Overlay;
+import dev.cairn.mvcc.overlay.OverlayGeneration;
+import dev.cairn.mvcc.recovery.PartialEntryCleanup;
+import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.snapshot.RevisionTail;
+import dev.cairn.mvcc.snapshot.StoreImage;
+import dev.cairn.mvcc.view.CompactionPins;
+import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.SmallTables;
+import dev.cairn.mvcc.view.StoreState;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The only writer of the backend.
+ *
+ * <p><b>Flush.</b> A flush freezes the overlay between two log entries and writes the frozen generation in one
+ * transaction, together with the applied index, term and configuration. Once that is durable, the generation is
+ * dropped. Readers find the changes in the overlay until then, and in the backend afterwards.
+ *
+ * <p><b>Long entries.</b> An entry with many changes, such as the deletion of a million keys, is flushed in parts while
+ * it is applied, so that it does not fill the memory. The parts contain only versions. The index, the term and the
+ * small tables are written with the end of the entry. {@link PartialEntryCleanup} handles a crash in between.
+ *
+ * <p><b>Failure.</b> If a write to the backend fails, the frozen generation is kept, so reads continue to work, but the
+ * store accepts no more writes. Nothing is retried, because after a failed sync the state on disk is unknown.
+ *
+ * <p><b>Locks.</b> The lock serializes the threads that write: the one that runs {@link #doWork}, an apply loop that
+ * found the overlay full, and callers that need all changes in the backend. It is acquired before the overlay's lock,
+ * never while holding it. It is fair, so that the thread of {@code doWork} cannot starve an apply loop that waits for
+ * room.
+ */
+public final class StoreFlusher implements Flusher {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreFlusher.class);
+
+    /**
+     * If keys and values take {@code 1 / FLUSH_SHARE} of the overlay's limit, a flush starts before the interval is
+     * over. Large values that stay in memory survive several collections of the young generation, and then fill the
+     * heap until a full collection. Small values do not cause more frequent flushes, because the overlay's overhead is
+     * not counted here.
+     */
+    private static final int FLUSH_SHARE = 20;
+
+    private final StoreState state;
+    private final StoreOptions options;
+    private final Compactor compactor;
+    private final RevisionWriter revisions;
+    private final ReentrantLock lock = new ReentrantLock(true);
+
+    /** Held throughout a defragmentation, and acquired before the lock. */
+    private final Object defragmenting = new Object();
+
+    /** An entry whose changes take more than {@code 1 / PART_SHARE} of the overlay's limit is flushed in parts. */
+    private static final int PART_SHARE = 8;
+
+    /** A part has a multiple of this many changes, or of fewer if the overlay cannot hold so many small ones. */
+    private static final long PART_CHANGES = 1000;
+
+    private static final long SMALL_CHANGE_BYTES = 256;
+
+    private static final long LOCK_WAIT_MILLIS = 1;
+
+    private final long partChanges;
+
+    private volatile long durableIndex;
+    private volatile boolean closing;
+
+    private final AtomicLong longWorkSteps = new AtomicLong();
+
+    // Guarded by the lock.
+
+    /** The newest revision made durable by the last flush of complete entries. */
+    private long durableRevision;
+
+    private boolean unfinished;
+
+    /** The newest revision in the parts of an unfinished entry that were flushed. */
+    private long unfinishedRevision;
+
+    private long flushedAtNanos;
+    private long compactedAtNanos;
+    private boolean hasClock;
+
+    public StoreFlusher(StoreState state, StoreOptions options, Compactor compactor, long durableIndex) {
+        this.durableRevision = state.current();
+        this.state = state;
+        this.options = options;
+        this.compactor = compactor;
+        this.partChanges = Math.max(2, Math.min(PART_CHANGES, options.overlayBytesMax() / SMALL_CHANGE_BYTES));
+        this.revisions = new RevisionWriter(state.failure(), options.compresses());
+        this.durableIndex = durableIndex;
+    }
+
+    @Override
+    public int doWork(long nowNanos) {
+        lock.lock();
+        try {
+            state.checkWritable();
+            if (!hasClock) {
+                hasClock = true;
+                flushedAtNanos = nowNanos;
+                compactedAtNanos = nowNanos - options.compactionPauseNanos();
+            }
+            int done = 0;
+            Overlay.View view = state.overlay().view();
+            boolean intervalOver = nowNanos - flushedAtNanos >= options.flushIntervalNanos();
+            boolean large = view.active().operations() >= options.flushOperationsMax()
+                    || view.active().dataBytes() >= options.overlayBytesMax() / FLUSH_SHARE;
+            if (intervalOver || large) {
+                flushedAtNanos = nowNanos;
+                done += flushLocked() ? 1 : 0;
+                revisions.trainIfDue();
+            }
+            if (nowNanos - compactedAtNanos >= options.compactionPauseNanos() && compactor.isPending()) {
+                compactedAtNanos = nowNanos;
+                done += compactLocked() ? 1 : 0;
+            }
+            return done;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void flush() {
+        lock.lock();
+        try {
+            state.checkWritable();
+            flushCompletely();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** For callers that rely on the backend having whole entries. A flush during the close waits for no open entry. */
+    private void flushCompletely() {
+        flushLocked();
+        if (closing) {
+            throw new IllegalStateException("the store is closed");
+        }
+    }
+
+    /** Flushes if the overlay exceeds its limit. Called on the apply loop between two entries. */
+    public void flushIfFull() {
+        if (state.overlay().view().bytes() > options.overlayBytesMax()) {
+            flush();
+        }
+    }
+
+    /** Whether a part of the open entry must be flushed after this many changes. Called on the apply loop. */
+    public boolean isPartDue(long changes) {
+        return changes % partChanges == 0
+                && state.overlay().view().active().bytes() > options.overlayBytesMax() / PART_SHARE;
+    }
+
+    /**
+     * Moves the changes of the open entry out of the active generation. Called on the apply loop, which must have no
+     * view open: the holder of the lock may be waiting for readers.
+     */
+    public void flushPart() {
+        while (true) {
+            // A thread that holds the lock may be waiting for the end of this entry. Then that thread flushes the part.
+            if (state.overlay().split(true)) {
+                return;
+            }
+            if (tryLock()) {
+                try {
+                    state.checkWritable();
+                    state.overlay().split(false);
+                    flushPart(Objects.requireNonNull(state.overlay().view().frozen()));
+                    return;
+                } finally {
+                    lock.unlock();
+                }
+            }
+        }
+    }
+
+    private boolean tryLock() {
+        try {
+            return lock.tryLock(LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            // An interrupted thread cannot wait for the lock, but it can take it.
+            return lock.tryLock();
+        }
+    }
+
+    /** Writes the versions of a partial generation. */
+    private void flushPart(OverlayGeneration part) {
+        try (BufferedIndex.Write txn = state.backend().write()) {
+            if (!unfinished) {
+                txn.put(Layout.STORE, Layout.STORE_UNFINISHED, Layout.longBytes(durableRevision + 1));
+            }
+            PartialEntryCleanup.keepReplaced(txn, part);
+            writeVersions(part, txn);
+            txn.completeIndex();
+            countFlush(part, txn);
+            txn.commit();
+        } catch (BackendException e) {
+            throw state.fail(e);
+        }
+        longWorkSteps.incrementAndGet();
+        unfinished = true;
+        unfinishedRevision = part.changes().lastMain();
+        state.refreshSavedBytes();
+        state.overlay().drop();
+    }
+
+    private void countFlush(OverlayGeneration written, WriteTxn txn) {
+        long flushes = KeyCounts.flushOf(txn);
+        txn.put(Layout.STORE, Layout.STORE_FLUSHES, Layout.longBytes(flushes + 1));
+        txn.put(Layout.STORE, Layout.STORE_FORMAT, Layout.longBytes(Layout.FORMAT));
+        state.counts().flushing(flushes, written);
+    }
+
+    /**
+     * A backend transaction that contains everything up to {@code current}, with no compaction in progress, so that the
+     * results computed from it do not depend on the progress of background work. A compaction that is held back for a
+     * {@link StoreImage} is not waited for; then the transaction may still contain revisions that are superseded at
+     * {@code compacted}.
+     */
+    public record Settled(ReadView view, long current, long compacted) implements AutoCloseable {
+        @Override
+        public void close() {
+            view.close();
+        }
+    }
+
+    /**
+     * Flushes and completes pending compactions. Releases the lock after each step, so that an apply loop that needs
+     * room can run in between.
+     */
+    public Settled settle() {
+        while (true) {
+            lock.lock();
+            try {
+                state.checkWritable();
+                if (compactLocked()) {
+                    continue;
+                }
+                long current = state.current();
+                flushCompletely();
+                long compacted = compactor.isHeld() ? compactor.durable() : compactor.finished();
+                if (compacted == state.compacted() && current >= compacted) {
+                    return new Settled(state.stored(), current, compacted);
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    public StoreImage image(CompactionPins pins) {
+        lock.lock();
+        try {
+            state.checkWritable();
+            flushCompletely();
+            return StoreImage.take(state, pins);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * @return null if some of the rows after the revision may have been compacted, or if the store has not reached the
+     *     revision
+     */
+    public @Nullable RevisionTail tail(CompactionPins pins, long after) {
+        lock.lock();
+        try {
+            state.checkWritable();
+            // Pin before checking: a compaction requested after the check then removes nothing after the revision.
+            RevisionTail tail = new RevisionTail(state, pins.hold(), after);
+            if (after < state.compacted() || after > state.current()) {
+                tail.close();
+                return null;
+            }
+            return tail;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Switches to another store. The content of the overlay is discarded, because the other store contains the same log
+     * entries.
+     *
+     * @return the previous backend; closing it waits for its readers
+     */
+    public Backend replace(ChecksummedBackend newer, RecoveredState recovered, CompactionPins pins) {
+        lock.lock();
+        try {
+            state.checkWritable();
+            BufferedIndex index = BufferedIndex.open(newer, options.indexBytesMax());
+            index.replaceStoreOf(state.backend());
+            // This must come before the exchange, so that a reader of an image that already sees the new store also
+            // sees that its pin is broken.
+            pins.breakAll();
+            Backend before = state.replace(index, recovered.current(), recovered.compacted(), recovered.keys());
+            compactor.restart(recovered.finished(), recovered.scheduled());
+            durableIndex = recovered.applied().index();
+            durableRevision = recovered.current();
+            unfinished = false;
+            unfinishedRevision = 0;
+            return before;
+        } catch (BackendException e) {
+            throw state.fail(e);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    public void defragment() {
+        synchronized (defragmenting) {
+            defragmentAlone();
+        }
+    }
+
+    private void defragmentAlone() {
+        flush();
+        long started = System.nanoTime();
+        options.meter().onDefragmenting(true);
+        try {
+            LongConsumer throttle = new DiskThrottle(state::current, this::overlayFills)
+                    .andThen(stepNanos -> longWorkSteps.incrementAndGet());
+            if (options.compresses()) {
+                recompress(throttle);
+            }
+            // Waits for the readers of the old file without the lock, so that a long one stops no flush.
+            copyBackend(throttle).close();
+            options.meter().onDefragment(System.nanoTime() - started);
+        } finally {
+            options.meter().onDefragmenting(false);
+        }
+    }
+
+    /** Releases the lock after each step, so that flushes continue. */
+    private void recompress(LongConsumer throttle) {
+        Recompression recompression = new Recompression(state, revisions);
+        boolean more = true;
+        while (more) {
+            if (!recompression.hasRoom()) {
+                // The copy may still fit, and it is what frees space.
+                LOG.warn("disk is nearly full; defragmenting without compressing values again");
+                return;
+            }
+            long stepNanos;
+            lock.lock();
+            try {
+                state.checkWritable();
+                long started = System.nanoTime();
+                more = recompression.step();
+                stepNanos = System.nanoTime() - started;
+            } catch (BackendException e) {
+                throw state.fail(e);
+            } finally {
+                lock.unlock();
+            }
+            throttle.accept(stepNanos);
+        }
+    }
+
+    /** See {@link Backend#defragment}. */
+    private Retired copyBackend(LongConsumer throttle) {
+        lock.lock();
+        try {
+            state.checkWritable();
+            flushCompletely();
+            return state.backend().defragment(throttle);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Whether the overlay is more than half full, so that an apply loop may soon have to wait for the lock. */
+    private boolean overlayFills() {
+        return state.overlay().view().bytes() > options.overlayBytesMax() / 2;
+    }
+
+    /** Flushes a last time, unless the backend has failed or an entry is open, and closes the backend. */
+    public void close() {
+        closing = true;
+        state.overlay().close();
+        lock.lock();
+        try {
+            if (!state.isClosed()) {
+                try {
+                    if (!state.hasFailed()) {
+                        flushLocked();
+                        state.backend().writeAll();
+                    }
+                } finally {
+                    state.close();
+                    state.backend().close();
+                    state.revisions().close();
+                    revisions.close();
+                }
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public long durableIndex() {
+        return durableIndex;
+    }
+
+    @Override
+    public long longWorkSteps() {
+        return longWorkSteps.get();
+    }
+
+    private boolean compactLocked() {
+        try {
+            return compactor.step();
+        } catch (BackendException e) {
+            throw state.fail(e);
+        }
+    }
+
+    private boolean flushLocked() {
+        OverlayGeneration frozen = state.overlay().freeze();
+        while (frozen != null && frozen.isPartial()) {
+            flushPart(frozen);
+            frozen = state.overlay().freeze();
+        }
+        if (frozen == null) {
+            return false;
+        }
+        OverlayGeneration.PairChange scheduled = frozen.pair(Table.META, Layout.META_SCHEDULED_COMPACTION);
+        long started = System.nanoTime();
+        FailPoint.BEFORE_START_DB_TXN.hit();
+        try (BufferedIndex.Write txn = state.backend().write()) {
+            FailPoint.AFTER_START_DB_TXN.hit();
+            write(frozen, txn);
+            if (unfinished) {
+                PartialEntryCleanup.finish(txn);
+                // The index in the backend must not end in the middle of a revision.
+                txn.completeIndex();
+            }
+            countFlush(frozen, txn);
+            if (scheduled != null) {
+                FailPoint.COMPACT_BEFORE_COMMIT_SCHEDULED_COMPACT.hit();
+            }
+            FailPoint.BEFORE_COMMIT.hit();
+            long committing = System.nanoTime();
+            txn.commit();
+            options.meter().onBackendCommit(System.nanoTime() - committing);
+            FailPoint.AFTER_COMMIT.hit();
+        } catch (BackendException e) {
+            throw state.fail(e);
+        }
+        if (scheduled != null) {
+            FailPoint.COMPACT_AFTER_COMMIT_SCHEDULED_COMPACT.hit();
+        }
+        unfinished = false;
+        durableRevision = Math.max(
+                durableRevision, Math.max(unfinishedRevision, frozen.changes().lastMain()));
+        state.refreshSavedBytes();
+        state.overlay().drop();
+        OverlayGeneration.Applied applied = frozen.applied();
+        if (applied != null) {
+            durableIndex = applied.index();
+        }
+        if (scheduled != null && scheduled.value() != null) {
+            compactor.durable(Layout.compactionOf(scheduled.value()));
+        }
+        options.meter().onCommit(System.nanoTime() - started, frozen.operations());
+        return true;
+    }
+
+    private void write(OverlayGeneration frozen, WriteTxn txn) {
+        writeVersions(frozen, txn);
+        SmallTables.write(frozen, txn);
+        OverlayGeneration.Applied applied = frozen.applied();
+        if (applied != null) {
+            FailPoint.COMMIT_BEFORE_PRE_COMMIT_HOOK.hit();
+            writeApplied(applied, txn);
+            FailPoint.COMMIT_AFTER_PRE_COMMIT_HOOK.hit();
+        }
+    }
+
+    private void writeVersions(OverlayGeneration frozen, WriteTxn txn) {
+        RevisionWriter.Batch batch = revisions.begin(txn);
+        ChangeList.Walk changes = frozen.changes().from(Revision.FIRST);
+        for (Version version = changes.next(); version != null; version = changes.next()) {
+            batch.append(version);
+        }
+        batch.finish();
+        for (Version newest : frozen.versions().values()) {
+            KeyState state = newest.state();
+            state.encode(ReadView.IDX.reserve(txn, newest.key(), state.bytes()));
+            for (Version version = newest; version != null; version = version.older()) {
+                writeMilestone(version, txn);
+            }
+        }
+    }
+
+    /** The version before this one is now superseded. If it is a milestone, it must be recorded in {@code hist}. */
+    private static void writeMilestone(Version version, WriteTxn txn) {
+        Revision previous = version.previous();
+        if (previous != null && Layout.followsMilestone(version.state().step())) {
+            txn.reserve(Layout.HIST, Layout.histKey(version.state().id(), previous), 1)
+                    .put((byte) (version.previousTombstone() ? 1 : 0));
+        }
+    }
+
+    private static void writeApplied(OverlayGeneration.Applied applied, WriteTxn txn) {
+        KeyTable meta = SmallTables.stored(Table.META);
+        SmallTables.write(txn, meta, Layout.META_CONSISTENT_INDEX, bytesOf(applied.index()));
+        SmallTables.write(txn, meta, Layout.META_TERM, bytesOf(applied.term()));
+        txn.put(Layout.STORE, Layout.STORE_KEYS, Layout.longBytes(applied.keys()));
+    }
+
+    private static ByteString bytesOf(long value) {
+        return UnsafeByteOperations.unsafeWrap(Layout.longBytes(value));
+    }
+}

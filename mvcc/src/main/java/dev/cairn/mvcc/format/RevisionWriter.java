@@ -1,0 +1,134 @@
+package dev.cairn.mvcc.format;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.mvcc.compression.Compressor;
+import dev.cairn.mvcc.compression.Dictionary;
+import dev.cairn.mvcc.compression.DictionaryTrainer;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes records to the table {@code rev}, compresses their values, and trains dictionaries on them. Confined to the
+ * writer of the backend.
+ *
+ * <p>Only values that compress are sampled, so encrypted ones cause no training. At first each of them is a sample.
+ * After each training fewer are, down to one of {@value #SAMPLING_INTERVAL_MAX}: one training for about 700 MB.
+ */
+public final class RevisionWriter implements AutoCloseable {
+    /** Odd, so that two kinds of values that alternate are both sampled. */
+    private static final int SAMPLING_GROWTH = 7;
+
+    private static final int SAMPLING_INTERVAL_MAX = SAMPLING_GROWTH * SAMPLING_GROWTH * SAMPLING_GROWTH;
+
+    private final StoreFailure failure;
+    private final boolean compresses;
+    private Compressor compressor = new Compressor(Dictionary.NONE);
+    private DictionaryTrainer trainer = new DictionaryTrainer();
+    private int samplingInterval = 1;
+    private long compressedValues;
+
+    /** A dictionary that the next batch stores and uses. */
+    private @Nullable Dictionary pending;
+
+    public RevisionWriter(StoreFailure failure, boolean compresses) {
+        this.compresses = compresses;
+        this.failure = failure;
+    }
+
+    /** Trains a dictionary if there are enough samples. That takes a tenth of a second, so no request should wait. */
+    public void trainIfDue() {
+        if (trainer.isFull()) {
+            pending = trainer.improve(compressor.dictionary());
+            trainer = new DictionaryTrainer();
+            samplingInterval = Math.min(SAMPLING_INTERVAL_MAX, samplingInterval * SAMPLING_GROWTH);
+        }
+    }
+
+    /** Starts the writes of one transaction. */
+    public Batch begin(WriteTxn txn) {
+        DictionaryTable dictionaries = DictionaryTable.read(txn);
+        if (pending != null && !dictionaries.isFull()) {
+            dictionaries.select(txn, pending);
+        }
+        return begin(txn, dictionaries);
+    }
+
+    /** As {@link #begin(WriteTxn)}, but uses this dictionary from now on, and forgets all samples. */
+    public Batch beginWith(WriteTxn txn, Dictionary dictionary) {
+        DictionaryTable dictionaries = DictionaryTable.read(txn);
+        dictionaries.select(txn, dictionary);
+        trainer = new DictionaryTrainer();
+        samplingInterval = 1;
+        return begin(txn, dictionaries);
+    }
+
+    private Batch begin(WriteTxn txn, DictionaryTable dictionaries) {
+        pending = null;
+        if (compressor.dictionary().id() != dictionaries.current()) {
+            compressor.close();
+            compressor = new Compressor(DictionaryTable.load(txn, dictionaries.current(), failure));
+        }
+        return new Batch(txn, dictionaries);
+    }
+
+    /** The writes of one transaction. Call {@link #finish} before the commit. */
+    public final class Batch {
+        private final WriteTxn txn;
+        private final DictionaryTable dictionaries;
+
+        private Batch(WriteTxn txn, DictionaryTable dictionaries) {
+            this.txn = txn;
+            this.dictionaries = dictionaries;
+        }
+
+        /** Writes a version that is newer than all stored ones. */
+        public void append(Version version) {
+            byte[] key = Layout.revisionKey(version.revision());
+            ByteBuffer compressed = compresses ? compressor.compress(version.keyValue()) : null;
+            if (compressed == null) {
+                RevisionRecord.encode(version, txn.append(Layout.REV, key, RevisionRecord.bytes(version)));
+                return;
+            }
+            dictionaries.added(compressed);
+            ByteBuffer to = txn.append(Layout.REV, key, RevisionRecord.headBytes(version) + compressed.remaining());
+            RevisionRecord.encodeHead(version, to);
+            to.put(compressed);
+            if (compressedValues++ % samplingInterval == 0) {
+                trainer.add(version.keyValue());
+            }
+        }
+
+        /** Writes an existing record again, with the current dictionary. */
+        public void recompress(Revision revision, RevisionReader reader) {
+            byte[] key = Layout.revisionKey(revision);
+            ByteBuffer record = Objects.requireNonNull(txn.get(Layout.REV, key)).duplicate();
+            ByteBuffer before = RevisionRecord.stored(record);
+            ByteString keyValue = reader.keyValue(txn, record);
+            ByteBuffer compressed = compressor.compress(keyValue);
+            ByteBuffer after = compressed == null ? keyValue.asReadOnlyByteBuffer() : compressed;
+            if (after.equals(before)) {
+                return;
+            }
+            dictionaries.removed(before);
+            dictionaries.added(after);
+            byte[] head = new byte[before.position()];
+            record.get(0, head);
+            txn.reserve(Layout.REV, key, head.length + after.remaining())
+                    .put(head)
+                    .put(after);
+        }
+
+        /** Returns whether the batch has changed a dictionary or a compressed record. */
+        public boolean finish() {
+            return dictionaries.write(txn);
+        }
+    }
+
+    @Override
+    public void close() {
+        compressor.close();
+    }
+}

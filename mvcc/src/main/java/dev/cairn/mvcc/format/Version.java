@@ -1,0 +1,60 @@
+package dev.cairn.mvcc.format;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.Event;
+import dev.cairn.mvcc.Revision;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One version of a key in the overlay. Immutable; published to readers through the overlay's map.
+ *
+ * @param state everything except the value
+ * @param keyValue the encoded {@code mvccpb.KeyValue} as it will be stored
+ * @param previous the revision of the previous version, which may be a tombstone; null if the key's {@code idx} entry
+ *     starts with this version
+ * @param previousTombstone whether the previous version was a tombstone
+ * @param older the previous version in the same generation of the overlay; null if there is none
+ */
+public record Version(
+        ByteString key,
+        KeyState state,
+        ByteString keyValue,
+        @Nullable Revision previous,
+        boolean previousTombstone,
+        @Nullable Version older) {
+    public Revision revision() {
+        return state.revision();
+    }
+
+    public boolean tombstone() {
+        return state.tombstone();
+    }
+
+    /**
+     * The newest of this version and the older ones in the same generation that is not above the main revision; null if
+     * there is none.
+     */
+    public @Nullable Version at(long main) {
+        Version version = this;
+        while (version != null && version.revision().main() > main) {
+            version = version.older;
+        }
+        return version;
+    }
+
+    /**
+     * The event for watchers. Its previous value is the one before the main revision, regardless of intermediate
+     * changes within that revision. A put that creates the key has no previous value, even if the same revision deleted
+     * the key before.
+     */
+    public Event event() {
+        ByteString shown = tombstone() ? KeyValues.deleteEvent(key, revision().main()) : keyValue;
+        Version first = this;
+        while (first.older != null
+                && first.older.revision().main() == revision().main()) {
+            first = first.older;
+        }
+        boolean absent = previousTombstone || first.previousTombstone;
+        return new Event(tombstone(), key, revision(), shown, absent ? null : first.previous);
+    }
+}

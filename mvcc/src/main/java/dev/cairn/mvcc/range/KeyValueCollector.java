@@ -1,0 +1,88 @@
+package dev.cairn.mvcc.range;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.view.RangeCursor;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the key-values of one response. The first ones are kept in memory one by one; the rest go into a
+ * {@link DeferredRange}. Confined to one thread.
+ */
+public final class KeyValueCollector {
+    private final ResponseRetention retention;
+    private final int field;
+    private final long main;
+    private final List<ByteString> kept = new ArrayList<>();
+    private @Nullable DeferredKeyValues stored;
+    private @Nullable DeferredKeys keys;
+
+    /**
+     * @param field the number of the response field that holds the key-values
+     * @param main the revision at which each of them is the newest version of its key
+     */
+    public KeyValueCollector(ResponseRetention retention, int field, long main) {
+        this.retention = retention;
+        this.field = field;
+        this.main = main;
+    }
+
+    /** Adds the key-value at the cursor. */
+    void add(RangeCursor cursor) throws KvException {
+        if (isFull()) {
+            defer(cursor.revision(), cursor.id(), cursor.keyValueBytes());
+        } else {
+            keep(cursor.keyValue());
+        }
+    }
+
+    /** Whether the next key-value goes into the {@link DeferredRange} instead of being kept. */
+    public boolean isFull() {
+        return stored != null || retention.isFull();
+    }
+
+    public void keep(ByteString encoded) {
+        kept.add(encoded);
+        retention.keep(encoded.size());
+    }
+
+    /** Adds a key-value that stays in the store until the response is written. */
+    public void defer(Revision revision, Revision id, int bytes) throws KvException {
+        if (stored == null) {
+            stored = retention.stored(field, main);
+        }
+        stored.add(revision, id, bytes);
+    }
+
+    /**
+     * Returns the list that encodes keys into shared memory chunks, where they take the least memory. Keys that are
+     * added later go there as well.
+     */
+    DeferredKeys joinKeys() {
+        if (keys == null) {
+            keys = retention.keys();
+        }
+        return keys;
+    }
+
+    /** Adds a key-value without its value. */
+    void addKey(ByteString encoded) throws KvException {
+        if (keys != null || retention.isFull()) {
+            joinKeys().add(encoded);
+        } else {
+            keep(encoded);
+        }
+    }
+
+    public List<ByteString> kept() {
+        return kept;
+    }
+
+    /** The key-values after those in {@link #kept}; null when there are none. */
+    public @Nullable DeferredRange deferred() {
+        return keys != null ? keys : stored;
+    }
+}

@@ -1,0 +1,185 @@
+package dev.cairn.mvcc.range;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.format.KeyValues;
+import dev.cairn.mvcc.view.RangeCursor;
+import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest.SortOrder;
+import dev.cairn.proto.etcdserverpb.RangeRequest.SortTarget;
+import dev.cairn.proto.etcdserverpb.RangeResponse;
+import java.util.List;
+
+/**
+ * Evaluates one range request on a view.
+ *
+ * <p>Without filters and in key order, the response is built during the scan, and the keys beyond the limit are only
+ * counted. Otherwise every key is examined, but only as many as the limit allows are kept ({@link SortedKeys}), and
+ * their values are read at the end. Two peculiarities of etcd are preserved: a sort target without an order sorts
+ * ascending, but only the first {@code limit + 1} keys; and a keys-only response contains the leases if the sort target
+ * is VALUE.
+ */
+public final class RangeQuery {
+    private final RangeRequest request;
+    private final KeyRange range;
+    private final boolean filtered;
+    private final SortTarget target;
+    private final SortOrder order;
+
+    public RangeQuery(RangeRequest request) {
+        this.request = request;
+        this.range = KeyRange.of(request.getKey(), request.getRangeEnd());
+        this.filtered = request.getMinModRevision() != 0
+                || request.getMaxModRevision() != 0
+                || request.getMinCreateRevision() != 0
+                || request.getMaxCreateRevision() != 0;
+        this.target = request.getSortTarget();
+        boolean sortedByDefault = request.getSortOrder() == SortOrder.NONE && target != SortTarget.KEY;
+        this.order = sortedByDefault ? SortOrder.ASCEND : request.getSortOrder();
+    }
+
+    KeyRange range() {
+        return range;
+    }
+
+    /**
+     * Evaluates the range at the main revision and keeps all of the result in memory. {@code shown} is the revision in
+     * the response header.
+     */
+    public RangeResult evaluate(ReadView view, long main, long shown) throws KvException {
+        return evaluate(view, main, shown, ResponseRetention.NONE);
+    }
+
+    /** Evaluates the range at the main revision. {@code retention} decides how much of the result is kept in memory. */
+    public RangeResult evaluate(ReadView view, long main, long shown, ResponseRetention retention) throws KvException {
+        RangeCursor cursor = view.range(range, main);
+        long limit = Math.max(0, request.getLimit());
+        if (request.getCountOnly()) {
+            return new RangeResult(shown, cursor.countRest(), false, List.of());
+        }
+        boolean inKeyOrder = target == SortTarget.KEY && order != SortOrder.DESCEND;
+        if (inKeyOrder && !filtered) {
+            return firstInKeyOrder(cursor, limit, main, shown, retention);
+        }
+        boolean sortsFirstOnly = request.getSortOrder() == SortOrder.NONE && !filtered && limit > 0;
+        return selected(view, cursor, limit, sortsFirstOnly, main, shown, retention);
+    }
+
+    private RangeResult firstInKeyOrder(
+            RangeCursor cursor, long limit, long main, long shown, ResponseRetention retention) throws KvException {
+        RangeResult first = inKeyOrder(cursor, limit > 0 ? limit : Long.MAX_VALUE, main, shown, retention);
+        long passed = first.keyValueCount();
+        long uncounted = passed == limit ? cursor.countRest() : 0;
+        return first.counted(passed + uncounted, uncounted > 0);
+    }
+
+    /** The next key-values of the cursor, at most {@code keysMax}. */
+    private RangeResult inKeyOrder(RangeCursor cursor, long keysMax, long main, long shown, ResponseRetention retention)
+            throws KvException {
+        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
+        DeferredKeys keys = request.getKeysOnly() && retention.joinsKeys() ? list.joinKeys() : null;
+        for (long passed = 0; passed < keysMax && cursor.next(); passed++) {
+            if (keys != null) {
+                keys.add(cursor);
+            } else if (request.getKeysOnly()) {
+                list.addKey(withoutValue(cursor));
+            } else {
+                list.add(cursor);
+            }
+        }
+        return new RangeResult(shown, 0, false, list.kept(), list.deferred());
+    }
+
+    private RangeResult selected(
+            ReadView view,
+            RangeCursor cursor,
+            long limit,
+            boolean sortsFirstOnly,
+            long main,
+            long shown,
+            ResponseRetention retention)
+            throws KvException {
+        try (ResponseMemory.Share workspace = retention.workspace()) {
+            SortedKeys sorted = new SortedKeys(view, target, order, sortsFirstOnly ? 0 : limit, workspace);
+            long count = 0;
+            long passed = 0;
+            while (cursor.next()) {
+                count++;
+                if (passes(cursor) && (!sortsFirstOnly || passed <= limit)) {
+                    passed++;
+                    sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
+                }
+            }
+            KeyValueCollector list = listOf(view, sorted, limit, main, retention);
+            return new RangeResult(shown, count, limit > 0 && passed > limit, list.kept(), list.deferred());
+        }
+    }
+
+    private static KeyValueCollector listOf(
+            ReadView view, SortedKeys sorted, long limit, long main, ResponseRetention retention) throws KvException {
+        List<SortedKeys.Key> keys = sorted.sorted();
+        int size = limit == 0 ? keys.size() : (int) Math.min(keys.size(), limit);
+        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
+        for (SortedKeys.Key key : keys.subList(0, size)) {
+            ByteString shown = key.shown();
+            if (shown != null) {
+                list.addKey(shown);
+            } else if (list.isFull()) {
+                list.defer(key.revision(), key.id(), key.bytes());
+            } else {
+                list.keep(ByteString.copyFrom(view.keyValueBuffer(key.revision(), key.id())));
+            }
+        }
+        return list;
+    }
+
+    /**
+     * The next key-values in key order, at most {@code keysMax}. If there is a sort target, the piece is sorted by it.
+     */
+    RangeResult piece(
+            ReadView view, RangeCursor cursor, long keysMax, long main, long shown, ResponseRetention retention)
+            throws KvException {
+        if (target == SortTarget.KEY) {
+            return inKeyOrder(cursor, keysMax, main, shown, retention);
+        }
+        try (ResponseMemory.Share workspace = retention.workspace()) {
+            SortedKeys sorted = new SortedKeys(view, target, order, 0, workspace);
+            for (long passed = 1; passed <= keysMax && cursor.next(); passed++) {
+                sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
+            }
+            KeyValueCollector list = listOf(view, sorted, 0, main, retention);
+            return new RangeResult(shown, 0, false, list.kept(), list.deferred());
+        }
+    }
+
+    private boolean passes(RangeCursor cursor) {
+        if (!filtered) {
+            return true;
+        }
+        long mod = cursor.mod();
+        if (!within(mod, request.getMinModRevision(), request.getMaxModRevision())) {
+            return false;
+        }
+        if (request.getMinCreateRevision() == 0 && request.getMaxCreateRevision() == 0) {
+            return true;
+        }
+        return within(cursor.create(), request.getMinCreateRevision(), request.getMaxCreateRevision());
+    }
+
+    private static boolean within(long revision, long min, long max) {
+        return (min == 0 || revision >= min) && (max == 0 || revision <= max);
+    }
+
+    /** The key-value in the form of a keys-only response. */
+    private ByteString withoutValue(RangeCursor cursor) {
+        return KeyValues.encode(
+                cursor.key(),
+                cursor.create(),
+                cursor.mod(),
+                cursor.versionNumber(),
+                ByteString.EMPTY,
+                target == SortTarget.VALUE ? cursor.lease() : 0);
+    }
+}

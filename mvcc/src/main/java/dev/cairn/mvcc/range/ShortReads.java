@@ -1,0 +1,76 @@
+package dev.cairn.mvcc.range;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.format.KeyTable;
+import dev.cairn.mvcc.overlay.Overlay;
+import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.StoreState;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest.SortTarget;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Tells reads that take about as long as a get from those that may take long. A limit does not make a range short,
+ * because all its keys are counted. Stateless.
+ */
+public final class ShortReads {
+    /** The most entries of a short range in the backend, and in the overlay. Deleted keys count too. */
+    static final int ENTRIES_MAX = 32;
+
+    private ShortReads() {}
+
+    public static boolean isShort(StoreState state, RangeRequest request) {
+        return request.getRangeEnd().isEmpty()
+                || (request.getSortTarget() != SortTarget.VALUE
+                        && isShort(state, request.getKey(), request.getRangeEnd()));
+    }
+
+    /** @param request has only ranges as operations */
+    public static boolean isShort(StoreState state, TxnRequest request) {
+        return request.getCompareList().stream()
+                        .allMatch(compare -> compare.getRangeEnd().isEmpty()
+                                || isShort(state, compare.getKey(), compare.getRangeEnd()))
+                && areShort(state, request.getSuccessList())
+                && areShort(state, request.getFailureList());
+    }
+
+    private static boolean areShort(StoreState state, List<RequestOp> operations) {
+        return operations.stream().allMatch(operation -> isShort(state, operation.getRequestRange()));
+    }
+
+    private static boolean isShort(StoreState state, ByteString key, ByteString rangeEnd) {
+        KeyRange range = KeyRange.of(key, rangeEnd);
+        try (ReadView view = state.open()) {
+            return isShortInBackend(view, range) && isShortInOverlay(view.overlay(), range);
+        }
+    }
+
+    private static boolean isShortInBackend(ReadView view, KeyRange range) {
+        ByteString rangeEnd = range.end();
+        ByteBuffer end = rangeEnd == null ? null : rangeEnd.asReadOnlyByteBuffer();
+        try (KeyTable.Scan scan = ReadView.IDX.scan(view.txn(), range.start())) {
+            for (int entries = 0; !scan.atEnd() && (end == null || scan.compareTo(end) < 0); scan.next()) {
+                if (++entries > ENTRIES_MAX) {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+
+    private static boolean isShortInOverlay(Overlay.View overlay, KeyRange range) {
+        int entries = 0;
+        for (ByteString key = overlay.ceiling(range.start());
+                key != null && range.contains(key);
+                key = overlay.higher(key)) {
+            if (++entries > ENTRIES_MAX) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

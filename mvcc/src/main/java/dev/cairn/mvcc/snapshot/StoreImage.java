@@ -1,0 +1,207 @@
+package dev.cairn.mvcc.snapshot;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.BucketVisitor;
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.backend.Cursor;
+import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
+import dev.cairn.mvcc.format.EtcdRevision;
+import dev.cairn.mvcc.format.Layout;
+import dev.cairn.mvcc.format.RevisionRecord;
+import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.view.CompactionPins;
+import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.StoreState;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The whole store at one applied index, in the form of etcd's buckets, for readers that take a long time. It is read in
+ * pieces, each in its own transaction, because a long transaction would make the file grow. Confined to one thread at a
+ * time; any number of images can exist at the same time.
+ *
+ * <p>The small tables are copied when the image is created. Revisions are only ever appended, and compaction is held
+ * back from those that were not read yet ({@link CompactionPins}), for at most {@link #AGE_MAX_NANOS}. After
+ * {@link #rewind}, the reader gets the same content again.
+ */
+public final class StoreImage implements AutoCloseable {
+    /** The maximum time for which an image can delay a compaction. */
+    public static final long AGE_MAX_NANOS = 3_600_000_000_000L;
+
+    /** The maximum amount of data read in one transaction, unless a single record is larger. */
+    private static final long PIECE_BYTES = 256 << 10;
+
+    private static final int PIECE_PAIRS_MAX = 2048;
+
+    private final StoreState state;
+    private final CompactionPins.Hold hold;
+    private final List<Bucket> buckets;
+    private final AppliedState applied;
+    private final long lastRevision;
+    private ByteBuffer decompressed = ByteBuffer.allocate(0);
+    private Revision position = Revision.FIRST;
+    private boolean finished;
+
+    /** The image was kept too long, and a pending compaction has removed a part of it. */
+    public static final class LostException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        LostException() {
+            super("the image was open for too long, and a compaction has removed part of it");
+        }
+    }
+
+    /** @param key in etcd's format */
+    public record Pair(ByteBuffer key, ByteBuffer value) {}
+
+    /**
+     * One of etcd's buckets.
+     *
+     * @param pairs in byte order; empty for the bucket that holds the revisions, which {@link StoreImage#next} reads
+     */
+    public record Bucket(String name, boolean revisions, List<Pair> pairs) {}
+
+    private StoreImage(
+            StoreState state, CompactionPins.Hold hold, List<Bucket> buckets, AppliedState applied, long lastRevision) {
+        this.applied = applied;
+        this.state = state;
+        this.hold = hold;
+        this.buckets = buckets;
+        this.lastRevision = lastRevision;
+    }
+
+    /** Creates an image of the backend's current content. The caller has just flushed and holds the flusher's lock. */
+    public static StoreImage take(StoreState state, CompactionPins holds) {
+        CompactionPins.Hold hold = holds.hold();
+        try (ReadView view = state.stored()) {
+            List<Bucket> buckets = new ArrayList<>();
+            EtcdView.visitTables(view.txn(), new BucketVisitor() {
+                @Override
+                public void bucket(String name) {
+                    buckets.add(new Bucket(name, name.equals(EtcdView.KEY_BUCKET), new ArrayList<>()));
+                }
+
+                @Override
+                public void pair(ByteString key, ByteString value) {
+                    buckets.get(buckets.size() - 1)
+                            .pairs()
+                            .add(new Pair(key.asReadOnlyByteBuffer(), value.asReadOnlyByteBuffer()));
+                }
+            });
+            return new StoreImage(state, hold, buckets, RecoveredState.applied(view.txn()), newest(view.txn()));
+        } catch (RuntimeException e) {
+            hold.close();
+            throw e;
+        }
+    }
+
+    private static long newest(ReadTxn txn) {
+        try (Cursor cursor = txn.cursor(Layout.REV)) {
+            return cursor.last() ? Layout.revisionAt(cursor.key(), 0).main() : 0;
+        }
+    }
+
+    /** The last log entry that the image contains. */
+    public AppliedState applied() {
+        return applied;
+    }
+
+    /** The newest revision in the image; 0 if nothing was ever written. */
+    public long revision() {
+        return lastRevision;
+    }
+
+    /** All buckets, in byte order of their names. */
+    public List<Bucket> buckets() {
+        return buckets;
+    }
+
+    /** Receives the lengths of a pair. */
+    public interface Lengths {
+        void pair(int keyBytes, int valueBytes);
+    }
+
+    private interface RecordVisitor {
+        void visit(ReadTxn txn, byte[] key, ByteBuffer stored);
+    }
+
+    /**
+     * Passes the next pairs of the bucket with the revisions to the consumer, in order. The consumer runs within a
+     * transaction: it must not block, and a value is valid only until it returns.
+     *
+     * @return false if there are no more pairs
+     * @throws LostException when the image was kept too long
+     */
+    public boolean next(Consumer<Pair> consumer) {
+        return visit((txn, key, stored) -> consumer.accept(new Pair(ByteBuffer.wrap(key), original(txn, stored))));
+    }
+
+    /** As {@link #next}, but passes only the lengths, for which no value is decompressed. */
+    public boolean nextLengths(Lengths lengths) {
+        return visit((txn, key, stored) -> lengths.pair(key.length, CompressedKeyValue.length(stored)));
+    }
+
+    private ByteBuffer original(ReadTxn txn, ByteBuffer stored) {
+        if (!CompressedKeyValue.isCompressed(stored)) {
+            return stored;
+        }
+        int length = CompressedKeyValue.length(stored);
+        if (decompressed.capacity() < length) {
+            decompressed = ByteBuffer.allocate(length);
+        }
+        state.revisions().copy(txn, stored, decompressed.clear());
+        return decompressed.flip();
+    }
+
+    private boolean visit(RecordVisitor visitor) {
+        if (finished) {
+            return false;
+        }
+        int pairs = 0;
+        try (ReadView view = state.stored();
+                Cursor cursor = view.txn().cursor(Layout.REV)) {
+            // If revisions were removed before this transaction started, the pin is marked as broken by now.
+            if (hold.isBroken()) {
+                throw new LostException();
+            }
+            long bytes = 0;
+            boolean found = cursor.seek(Layout.revisionKey(position));
+            while (found && bytes < PIECE_BYTES && pairs < PIECE_PAIRS_MAX) {
+                Revision at = Layout.revisionAt(cursor.key(), 0);
+                if (at.main() > lastRevision) {
+                    break;
+                }
+                ByteBuffer record = cursor.value();
+                ByteBuffer stored = RevisionRecord.stored(record);
+                bytes += CompressedKeyValue.length(stored);
+                pairs++;
+                visitor.visit(view.txn(), EtcdRevision.encode(at, RevisionRecord.isTombstone(record)), stored);
+                position = new Revision(at.main(), at.sub() + 1);
+                found = cursor.next();
+            }
+        }
+        finished = pairs == 0;
+        return !finished;
+    }
+
+    /** Starts again at the first revision. */
+    public void rewind() {
+        position = Revision.FIRST;
+        finished = false;
+    }
+
+    /** Allows the compaction of what was read so far. {@link #rewind} must not be called afterwards. */
+    public void release() {
+        hold.releaseBefore(position.main());
+    }
+
+    /** Allows compaction to continue. Idempotent. */
+    @Override
+    public void close() {
+        hold.close();
+    }
+}

@@ -1,0 +1,803 @@
+package dev.cairn.mvcc.store;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.BucketVisitor;
+import dev.cairn.mvcc.DamagedStoreException;
+import dev.cairn.mvcc.EventListener;
+import dev.cairn.mvcc.Flusher;
+import dev.cairn.mvcc.HashKv;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.LeaseAttachments;
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.RevisionLog;
+import dev.cairn.mvcc.StoreFailedException;
+import dev.cairn.mvcc.StoreMeter;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.Tables;
+import dev.cairn.mvcc.accounting.Accounting;
+import dev.cairn.mvcc.accounting.KeySampler;
+import dev.cairn.mvcc.accounting.PrefixQuotas;
+import dev.cairn.mvcc.accounting.QuotaCheck;
+import dev.cairn.mvcc.accounting.SpaceScan;
+import dev.cairn.mvcc.backend.Backend;
+import dev.cairn.mvcc.backend.BackendStats;
+import dev.cairn.mvcc.backend.Retired;
+import dev.cairn.mvcc.compaction.Compactor;
+import dev.cairn.mvcc.compaction.KvHash;
+import dev.cairn.mvcc.compaction.KvHashes;
+import dev.cairn.mvcc.flush.StoreFlusher;
+import dev.cairn.mvcc.format.ChecksummedBackend;
+import dev.cairn.mvcc.format.Layout;
+import dev.cairn.mvcc.format.StoreFailure;
+import dev.cairn.mvcc.index.BufferedIndex;
+import dev.cairn.mvcc.index.KeyCounts;
+import dev.cairn.mvcc.overlay.OverlayGeneration;
+import dev.cairn.mvcc.range.KeyReader;
+import dev.cairn.mvcc.range.RangeQuery;
+import dev.cairn.mvcc.range.RangeReader;
+import dev.cairn.mvcc.range.RangeResult;
+import dev.cairn.mvcc.range.ResponseAssembler;
+import dev.cairn.mvcc.range.ResponseMemory;
+import dev.cairn.mvcc.range.ResponseRetention;
+import dev.cairn.mvcc.range.ShortReads;
+import dev.cairn.mvcc.range.StreamedRange;
+import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.snapshot.EtcdView;
+import dev.cairn.mvcc.snapshot.RevisionTail;
+import dev.cairn.mvcc.snapshot.StoreImage;
+import dev.cairn.mvcc.snapshot.StoreReplacement;
+import dev.cairn.mvcc.view.CompactionPins;
+import dev.cairn.mvcc.view.HistoryReader;
+import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.SmallTables;
+import dev.cairn.mvcc.view.StoreState;
+import dev.cairn.mvcc.write.LeaseKeyScan;
+import dev.cairn.mvcc.write.TxnEvaluator;
+import dev.cairn.mvcc.write.WriteScope;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.cairnpb.QuotaUsage;
+import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
+import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.PutResponse;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The MVCC store: every revision of every key.
+ *
+ * <p><b>Threads.</b> A single apply loop writes. {@link #put}, {@link #deleteRange}, {@link #txn}, {@link #deleteKeys},
+ * {@link #attachMore}, {@link #attachAll}, {@link #scheduleCompaction}, {@link #confState}, {@link #applied} and the
+ * {@link Tables} methods are confined to it. Reads, statistics, hashes, {@link #defragment} and {@link #close} may be
+ * called on any thread. A read takes no lock that a write needs, and it sees a single consistent revision.
+ *
+ * <p><b>Log entries.</b> All writes since the previous call of {@link #applied} belong to one log entry. They become
+ * durable together with the index given there, or not at all: after a crash, {@link #appliedState} names the last entry
+ * whose writes are durable, and the caller resumes with the next one. Every entry must be closed with {@code applied},
+ * even if it was refused or changed nothing.
+ *
+ * <p><b>Errors.</b> A method that throws {@link KvException} has changed nothing. {@link StoreFailedException} means
+ * that the backend has failed, {@link DamagedStoreException} that its content is damaged, and
+ * {@link IllegalStateException} that the store is closed or that the caller has broken one of the rules above.
+ *
+ * <p>Keys must not be empty. The caller has already validated the form of requests, including the number of operations
+ * and duplicate keys in transactions.
+ */
+public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
+    /** For reads that need not make way for others. */
+    public static final Runnable UNSLICED = ReadView.UNSLICED;
+
+    private static final EventListener NO_LISTENER = (mainRevision, events) -> {};
+
+    /** Package-private for tests that inspect the internal state. */
+    final StoreState state;
+
+    private final Accounting accounting;
+    private final StoreFlusher flusher;
+    private final Compactor compactor;
+    private final CompactionPins pins = new CompactionPins(StoreImage.AGE_MAX_NANOS);
+    private final KvHashes hashes;
+    private final StoreMeter meter;
+    private final SmallTables tables;
+    private final long overlayBytesMax;
+    private final HistoryReader history;
+    private final AppliedState appliedAtOpen;
+    private final ResponseRetention.Factory retentionFactory;
+
+    // Confined to the apply loop once the loop runs.
+
+    /** Until {@link #setLeases} is called, no lease exists. */
+    private LeaseAttachments leases = LeaseAttachments.forgetful(lease -> false);
+
+    private LeaseKeyScan leaseScan;
+
+    private EventListener listener = NO_LISTENER;
+    private long appliedIndex;
+
+    private MvccStore(RecoveredState recovered, StoreState state, StoreOptions options) {
+        this.state = state;
+        this.accounting = Accounting.of(state);
+        this.meter = options.meter();
+        this.hashes = new KvHashes();
+        this.compactor = new Compactor(state, hashes, pins, options, recovered.finished(), recovered.scheduled());
+        this.flusher =
+                new StoreFlusher(state, options, compactor, recovered.applied().index());
+        this.overlayBytesMax = options.overlayBytesMax();
+        this.tables = new SmallTables(state);
+        this.history = new HistoryReader(state, pins);
+        this.leaseScan = LeaseKeyScan.none(state);
+        this.appliedAtOpen = recovered.applied();
+        this.retentionFactory = new ResponseRetention.Factory(state, pins, ResponseMemory.ofProcess());
+        this.appliedIndex = recovered.applied().index();
+        accounting.quotas().restore(tables);
+    }
+
+    /**
+     * Opens the store and recovers its revision, compacted revision and applied index. An interrupted compaction
+     * resumes automatically.
+     *
+     * @throws dev.cairn.mvcc.backend.BackendException when the storage cannot be opened
+     * @throws DamagedStoreException when the content is damaged
+     */
+    public static MvccStore open(StoreOptions options) {
+        return open(options, KeyCounts.Sizes.DEFAULT);
+    }
+
+    public static MvccStore open(StoreOptions options, KeyCounts.Sizes sizes) {
+        StoreFailure failure = new StoreFailure(options.onFailure());
+        Backend backend = new ChecksummedBackend(options.backend().open(Layout.TABLES), Layout.TABLES, failure);
+        try {
+            RecoveredState recovered = RecoveredState.from(backend);
+            KeyCounts counts = new KeyCounts(sizes);
+            BufferedIndex index = BufferedIndex.open(backend, options.indexBytesMax());
+            StoreState state = new StoreState(
+                    index, failure, counts, recovered.current(), recovered.compacted(), recovered.keys());
+            return new MvccStore(recovered, state, options);
+        } catch (RuntimeException e) {
+            backend.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Sets the lease attachments, and starts attaching every stored key to its lease, if that lease exists. Call this
+     * before the first write, and again after {@link #replace}; without it, no lease exists.
+     *
+     * <p>If the store has up to some ten thousand keys, all of them are attached on return. If it has more,
+     * {@link #attachMore} and {@link #attachAll} continue the scan; entries may be applied in between, and
+     * {@link LeaseAttachments#attachedAll} reports the end. The scan also counts the keys: a count that differs from
+     * the recorded number of keys means damage.
+     */
+    public void setLeases(LeaseAttachments attachments) {
+        setLeases(attachments, LeaseKeyScan.Steps.DEFAULT);
+    }
+
+    void setLeases(LeaseAttachments attachments, LeaseKeyScan.Steps steps) {
+        leases = attachments;
+        leaseScan = LeaseKeyScan.begin(state, attachments, steps);
+        leaseScan.step();
+    }
+
+    /** Package-private for tests that inspect the internal state. */
+    LeaseKeyScan leaseScan() {
+        return leaseScan;
+    }
+
+    /**
+     * Attaches some thousand more keys to their leases. Call this repeatedly between log entries, interleaved with
+     * other work.
+     *
+     * @return whether there are more keys to attach
+     */
+    public boolean attachMore() {
+        return leaseScan.step();
+    }
+
+    /**
+     * Attaches all remaining keys to their leases. Call this before an operation that depends on which keys are
+     * attached to a lease, and not in the middle of an entry's writes.
+     */
+    public void attachAll() {
+        leaseScan.finish();
+    }
+
+    /** Sets the listener for changes; a setter, because the listener reads this store. Call before the first write. */
+    public void setListener(EventListener eventListener) {
+        listener = eventListener;
+    }
+
+    /** The applied state that the backend held when the store was opened. */
+    public AppliedState appliedState() {
+        return appliedAtOpen;
+    }
+
+    /** The flusher, which the server runs on its own thread. */
+    public Flusher flusher() {
+        return flusher;
+    }
+
+    /** Size figures of the backend, for metrics. Thread-safe. */
+    public BackendStats storage() {
+        return state.backend().stats();
+    }
+
+    /** The estimated memory taken by changes that are not flushed yet, in bytes. Thread-safe. */
+    public long overlayBytes() {
+        return state.overlay().view().bytes();
+    }
+
+    /** The size of the overlay, in bytes, above which writes wait for the flusher. */
+    public long overlayBytesMax() {
+        return overlayBytesMax;
+    }
+
+    @Override
+    public long currentRevision() {
+        return state.current();
+    }
+
+    @Override
+    public long compactedRevision() {
+        return state.compacted();
+    }
+
+    /**
+     * Evaluates a range at the requested revision, or at the current one if that is 0 or less. The field
+     * {@code serializable} is ignored; the caller handles it.
+     *
+     * @throws KvException COMPACTED or FUTURE_REVISION
+     */
+    public RangeResult range(RangeRequest request) throws KvException {
+        meter.onRange();
+        accounting.reads().record(request.getKey());
+        RangeQuery query = new RangeQuery(request);
+        return atRevision(request.getRevision(), (view, main, current) -> query.evaluate(view, main, current));
+    }
+
+    /**
+     * As {@link #range(RangeRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory. The
+     * remaining key-values are only measured, and their values are read later, through {@link RangeResult#rest}. Close
+     * the result.
+     *
+     * @throws KvException also RESPONSE_TOO_LARGE
+     */
+    public RangeResult range(RangeRequest request, long keptBytesMax) throws KvException {
+        return range(request, keptBytesMax, UNSLICED);
+    }
+
+    /**
+     * As {@link #range(RangeRequest, long)}, in slices of some thousand keys.
+     *
+     * @param endSlice runs after each slice, while the read keeps its view. It may block, but must not use the store
+     */
+    public RangeResult range(RangeRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
+        meter.onRange();
+        accounting.reads().record(request.getKey());
+        RangeQuery query = new RangeQuery(request);
+        return atRevision(
+                request.getRevision(),
+                (view, main, current) -> retentionFactory.range(
+                        keptBytesMax, retention -> query.evaluate(view.slicedBy(endSlice), main, current, retention)));
+    }
+
+    /** Whether the range is known to take about as long as a get. Finding that out takes no longer. */
+    public boolean isShort(RangeRequest request) {
+        return ShortReads.isShort(state, request);
+    }
+
+    /** As {@link #isShort(RangeRequest)}, for a transaction that consists only of compares and ranges. */
+    public boolean isShort(TxnRequest request) {
+        return ShortReads.isShort(state, request);
+    }
+
+    /** Whether the range holds a key at the current revision. Does not count as a client's range in the metrics. */
+    public boolean holdsAny(KeyRange range) throws KvException {
+        return atRevision(0, (view, main, current) -> view.range(range, main).next());
+    }
+
+    /**
+     * Opens a range that is read in pieces. Revision filters and sort orders must not be set; a sort target without an
+     * order sorts each piece separately. Each piece keeps at most about {@code keptBytesMax} bytes in memory, as in
+     * {@link #range(RangeRequest, long)}.
+     *
+     * @throws KvException COMPACTED or FUTURE_REVISION
+     */
+    public RangeReader rangeStream(RangeRequest request, long keptBytesMax) throws KvException {
+        meter.onRange();
+        accounting.reads().record(request.getKey());
+        return atRevision(
+                request.getRevision(),
+                (view, main, current) ->
+                        new StreamedRange(state, request, main, current, retentionFactory, keptBytesMax));
+    }
+
+    /**
+     * Evaluates a transaction that consists only of compares and ranges, at a single revision.
+     *
+     * @throws KvException when the revision of a range to be evaluated is COMPACTED or a FUTURE_REVISION
+     */
+    public TxnResponse readTxn(TxnRequest request) throws KvException {
+        return atRevision(
+                0,
+                (view, main, current) -> TxnEvaluator.read(
+                        request, state, accounting, meter, leases, view, current, ResponseRetention.NONE));
+    }
+
+    /**
+     * As {@link #readTxn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
+     *
+     * @param endSlice see {@link #range(RangeRequest, long, Runnable)}
+     * @return the result of the assembler
+     * @throws KvException also RESPONSE_TOO_LARGE
+     */
+    public MessageLite readTxn(
+            TxnRequest request, long keptBytesMax, Runnable endSlice, ResponseAssembler<TxnResponse> assembler)
+            throws KvException {
+        return atRevision(
+                0,
+                (view, main, current) -> retentionFactory.other(
+                        keptBytesMax,
+                        retention -> assembler.assemble(
+                                TxnEvaluator.read(
+                                        request,
+                                        state,
+                                        accounting,
+                                        meter,
+                                        leases,
+                                        view.slicedBy(endSlice),
+                                        current,
+                                        retention),
+                                retention.owners())));
+    }
+
+    /**
+     * Runs a function on the keys at the current revision. It keeps a transaction of the backend open, so it must end
+     * within a fraction of a second, and must not use the store otherwise.
+     */
+    public <T> T readKeys(Function<KeyReader, T> function) throws KvException {
+        return atRevision(0, (view, main, current) -> function.apply(new KeyReader(view, main, state.compacted())));
+    }
+
+    /**
+     * Runs a {@link SpaceScan} at the current revision, and returns that revision. Flushes first.
+     *
+     * @throws KvException COMPACTED if a compaction came in between
+     */
+    public long scanSpace(KeyRange range, SpaceScan.Visitor visitor) throws KvException {
+        SpaceScan scan = new SpaceScan(state, range, visitor);
+        flusher.flush();
+        return scan.run();
+    }
+
+    /** The keys that were put or deleted lately. */
+    public KeySampler sampledWrites() {
+        return accounting.writes();
+    }
+
+    /** The first keys of the ranges that were read lately. */
+    public KeySampler sampledReads() {
+        return accounting.reads();
+    }
+
+    public PrefixQuotas quotas() {
+        return accounting.quotas();
+    }
+
+    /**
+     * Sets or deletes the quota of a prefix. Apply loop only.
+     *
+     * @throws KvException QUOTA_EXCEEDED if there would be too many
+     */
+    public QuotaUsage setQuota(PrefixQuota quota) throws KvException {
+        return accounting.quotas().set(quota, this);
+    }
+
+    /** A read on a view that holds every revision up to {@code current} and is readable at {@code main}. */
+    private interface AtRevision<T> {
+        T read(ReadView view, long main, long current) throws KvException;
+    }
+
+    private <T> T atRevision(long requested, AtRevision<T> reader) throws KvException {
+        while (true) {
+            long current = state.current();
+            try (ReadView view = state.open()) {
+                if (requested > 0) {
+                    state.checkReadable(requested, current);
+                    return reader.read(view, requested, current);
+                }
+                // If this fails, a newer revision was just compacted: retry at the new current revision.
+                if (current >= state.compacted()) {
+                    return reader.read(view, current, current);
+                }
+            } catch (KvException e) {
+                if (requested > 0 || current >= state.compacted()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * Must be called at the start of every write. Opens the log entry if it is not open; it stays open until
+     * {@link #applied}.
+     */
+    private void beginWrite() {
+        state.checkWritable();
+        if (!state.overlay().isEntryOwner()) {
+            flusher.flushIfFull();
+        }
+        state.overlay().beginEntry();
+    }
+
+    @Override
+    public long read(long from, int maxEvents, long maxBytes, EventSink sink) throws KvException {
+        return history.read(from, maxEvents, maxBytes, sink);
+    }
+
+    @Override
+    public @Nullable ByteString keyValueAt(Revision revision) {
+        return history.keyValueAt(revision);
+    }
+
+    @Override
+    public int keyValueBytesAt(Revision revision) {
+        return history.keyValueBytesAt(revision);
+    }
+
+    @Override
+    public void readWithin(Revision from, int count, EventSink sink) throws KvException {
+        history.readWithin(from, count, sink);
+    }
+
+    /**
+     * Writes a new version of a key.
+     *
+     * @throws KvException LEASE_NOT_FOUND, QUOTA_EXCEEDED, or KEY_NOT_FOUND for {@code ignore_value} and
+     *     {@code ignore_lease}
+     */
+    public PutResponse put(PutRequest request) throws KvException {
+        return put(request, ResponseRetention.NONE);
+    }
+
+    /** As {@link #put}, if the response is not needed: it contains no key-value. */
+    public PutResponse putWithoutResponse(PutRequest request) throws KvException {
+        return put(request, ResponseRetention.UNREAD);
+    }
+
+    private PutResponse put(PutRequest request, ResponseRetention retention) throws KvException {
+        beginWrite();
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, leaseScan, retention)) {
+            // If both checks fail, the lease error is returned, as in etcd.
+            TxnEvaluator.checkLease(request, leases);
+            TxnEvaluator.checkKept(request, scope.view());
+            QuotaCheck.ofPut(accounting.quotas(), scope.view(), request);
+            if (TxnEvaluator.meterPut(meter, request) > 1) {
+                meter.onTxn();
+            }
+            PutResponse response = scope.put(request);
+            scope.finish(listener);
+            return response;
+        }
+    }
+
+    /** Deletes all keys of the range in one revision. If there are none, no revision is created. */
+    public DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
+        return deleteRange(request, ResponseRetention.NONE);
+    }
+
+    /** As {@link #deleteRange}, if the response is not needed: it contains no key-values. */
+    public DeleteRangeResponse deleteRangeWithoutResponse(DeleteRangeRequest request) {
+        return deleteRange(request, ResponseRetention.UNREAD);
+    }
+
+    /**
+     * As {@link #deleteRange(DeleteRangeRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in
+     * memory.
+     *
+     * @return the result of the assembler; null if the keys were deleted but there is not enough memory for the
+     *     response
+     */
+    public @Nullable MessageLite deleteRange(
+            DeleteRangeRequest request, long keptBytesMax, ResponseAssembler<DeleteRangeResponse> assembler)
+            throws KvException {
+        return retentionFactory
+                .other(keptBytesMax, retention -> {
+                    DeleteRangeResponse response = deleteRange(request, retention);
+                    return retention.ifKept(assembler.assemble(response, retention.owners()));
+                })
+                .orElse(null);
+    }
+
+    private DeleteRangeResponse deleteRange(DeleteRangeRequest request, ResponseRetention retention) {
+        beginWrite();
+        if (TxnEvaluator.meterDelete(meter, request) > 1) {
+            meter.onTxn();
+        }
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, leaseScan, retention)) {
+            DeleteRangeResponse response = scope.deleteRange(request);
+            scope.finish(listener);
+            return response;
+        }
+    }
+
+    /**
+     * Evaluates the compares, then executes the operations of one branch. All writes share one revision.
+     *
+     * @throws KvException for the first put or range of the branch that is refused
+     */
+    public TxnResponse txn(TxnRequest request) throws KvException {
+        return txn(request, ResponseRetention.NONE);
+    }
+
+    /**
+     * As {@link #txn}, if the response is not needed: it contains no key-values, and ranges are checked but not
+     * evaluated.
+     */
+    public TxnResponse txnWithoutResponse(TxnRequest request) throws KvException {
+        return txn(request, ResponseRetention.UNREAD);
+    }
+
+    /**
+     * As {@link #txn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
+     *
+     * @return the result of the assembler; null if the transaction was executed but there is not enough memory for the
+     *     response
+     */
+    public @Nullable MessageLite txn(TxnRequest request, long keptBytesMax, ResponseAssembler<TxnResponse> assembler)
+            throws KvException {
+        return retentionFactory
+                .other(keptBytesMax, retention -> {
+                    TxnResponse response = txn(request, retention);
+                    return retention.ifKept(assembler.assemble(response, retention.owners()));
+                })
+                .orElse(null);
+    }
+
+    private TxnResponse txn(TxnRequest request, ResponseRetention retention) throws KvException {
+        beginWrite();
+        try (WriteScope scope = new WriteScope(state, accounting, flusher, leases, leaseScan, retention)) {
+            TxnResponse response = TxnEvaluator.write(request, state, accounting, meter, leases, scope, retention);
+            scope.finish(listener);
+            return response;
+        }
+    }
+
+    /**
+     * Deletes those of the given keys that exist, in key order and in one revision. Used when a lease is revoked.
+     *
+     * @return the number of keys deleted; 0 means that no revision was created
+     */
+    public int deleteKeys(Collection<ByteString> keys) {
+        beginWrite();
+        try (WriteScope scope =
+                new WriteScope(state, accounting, flusher, leases, leaseScan, ResponseRetention.UNREAD)) {
+            int deleted = scope.deleteKeys(keys);
+            keys.forEach(key -> meter.onDelete());
+            if (keys.size() > 1) {
+                meter.onTxn();
+            }
+            scope.finish(listener);
+            return deleted;
+        }
+    }
+
+    /**
+     * Makes revisions that are superseded at {@code revision} unreadable immediately, and schedules their removal in
+     * the background.
+     *
+     * @param whenRemoved runs on the flusher's thread after they are removed from the backend; must not block
+     * @throws KvException COMPACTED or FUTURE_REVISION
+     */
+    public void scheduleCompaction(long revision, @Nullable Runnable whenRemoved) throws KvException {
+        beginWrite();
+        long started = System.nanoTime();
+        long compacted = state.compacted();
+        if (revision <= compacted) {
+            throw new KvException(KvException.Reason.COMPACTED);
+        }
+        if (revision > state.current()) {
+            throw new KvException(KvException.Reason.FUTURE_REVISION);
+        }
+        tables.put(Table.META, Layout.META_SCHEDULED_COMPACTION, Layout.compaction(revision));
+        compactor.request(revision, compacted, whenRemoved);
+        state.compact(revision);
+        meter.onCompactionScheduled(System.nanoTime() - started);
+    }
+
+    /** Records the cluster configuration after the current entry, in etcd's JSON form. */
+    public void confState(ByteString json) {
+        beginWrite();
+        tables.put(Table.META, Layout.META_CONF_STATE, json);
+    }
+
+    /** Closes the current log entry: all writes since the previous call belong to it. The index must not decrease. */
+    public void applied(long index, long term) {
+        state.checkWritable();
+        if (index < appliedIndex) {
+            throw new IllegalArgumentException("applied index " + index + " is lower than " + appliedIndex);
+        }
+        appliedIndex = index;
+        state.overlay().endEntry(new OverlayGeneration.Applied(index, term, state.keys()));
+    }
+
+    @Override
+    public @Nullable ByteString get(Table table, ByteString key) {
+        return tables.get(table, key);
+    }
+
+    @Override
+    public void put(Table table, ByteString key, ByteString value) {
+        beginWrite();
+        tables.put(table, key, value);
+    }
+
+    @Override
+    public void delete(Table table, ByteString key) {
+        beginWrite();
+        tables.delete(table, key);
+    }
+
+    @Override
+    public void forEach(Table table, BiConsumer<ByteString, ByteString> consumer) {
+        tables.forEach(table, consumer);
+    }
+
+    /**
+     * The hash at a revision (0 means the current one), computed as etcd does. Flushes first. The time it takes is
+     * proportional to the size of the store.
+     *
+     * @throws KvException COMPACTED or FUTURE_REVISION
+     */
+    public HashKv hashKv(long revision) throws KvException {
+        long started = System.nanoTime();
+        try (StoreFlusher.Settled settled = flusher.settle()) {
+            KvHashes.Stored stored = hashes.find(revision);
+            if (stored != null) {
+                return new HashKv(stored.hash(), stored.compacted(), revision, settled.current());
+            }
+            long hashed = revision == 0 ? settled.current() : revision;
+            if (hashed > settled.current()) {
+                throw new KvException(KvException.Reason.FUTURE_REVISION);
+            }
+            if (revision > 0 && revision < settled.compacted()) {
+                throw new KvException(KvException.Reason.COMPACTED);
+            }
+            KvHash hash = KvHash.of(hashed, settled.compacted());
+            hash.step(settled.view(), Long.MAX_VALUE);
+            meter.onHashKv(System.nanoTime() - started);
+            return new HashKv(hash.value(), settled.compacted(), hashed, settled.current());
+        }
+    }
+
+    /** The hashes that the latest compactions stored, oldest first. Thread-safe and fast. */
+    public List<HashKv> compactionHashes() {
+        long current = state.current();
+        return hashes.all().stream()
+                .map(stored -> new HashKv(stored.hash(), stored.compacted(), stored.revision(), current))
+                .toList();
+    }
+
+    /**
+     * The hash of the whole store, computed as etcd's {@code Maintenance.Hash} does. Flushes first. The time it takes
+     * is proportional to the size of the store.
+     */
+    public int hash() {
+        long started = System.nanoTime();
+        int hash = EtcdView.hash(this::export);
+        meter.onHash(System.nanoTime() - started);
+        return hash;
+    }
+
+    /** The number of live keys at the current revision. */
+    public long keys() {
+        return state.keys();
+    }
+
+    /**
+     * The size that counts against the quota, in bytes: the pages in use after the last flush, the changes that
+     * are not flushed yet, and {@link #savedBytes}. Values count with their full length, as they do in a snapshot.
+     */
+    public long sizeInUse() {
+        state.checkOpen();
+        return state.backend().sizeInUse()
+                + savedBytes()
+                + state.overlay().view().bytes();
+    }
+
+    /** The size that the file would have without compression, in bytes. Comparable with {@link #sizeInUse}. */
+    public long totalSize() {
+        return sizeOnDisk() + savedBytes();
+    }
+
+    /** By how many bytes compression shortens the stored values. Thread-safe. */
+    public long savedBytes() {
+        return state.savedBytes();
+    }
+
+    /** The size of the backend's file in bytes. */
+    public long sizeOnDisk() {
+        state.checkOpen();
+        return state.backend().sizeOnDisk();
+    }
+
+    /**
+     * Compresses all values again, and copies the backend without its free pages. Requests are served meanwhile. The
+     * flusher waits for the copy, so applied changes accumulate in memory, up to the overlay's limit.
+     */
+    public void defragment() {
+        flusher.defragment();
+    }
+
+    /**
+     * Passes the whole content to the visitor in the form of etcd's buckets. Buckets and pairs come in byte order, and
+     * keys of the bucket {@code key} have etcd's format. Flushes first, then reads one snapshot.
+     */
+    public void export(BucketVisitor visitor) {
+        try (StoreFlusher.Settled settled = flusher.settle()) {
+            EtcdView.visit(settled.view(), visitor);
+        }
+    }
+
+    /**
+     * An image of the whole store at this moment, to be read in pieces. Flushes first. Close it: compaction waits for
+     * it.
+     */
+    public StoreImage image() {
+        return flusher.image(pins);
+    }
+
+    /**
+     * Follows the revisions written after the given one, see {@link RevisionTail}. Close it: compaction waits for it.
+     *
+     * @return null if some of the rows after the revision may have been compacted, or if the store has not reached the
+     *     revision
+     */
+    public @Nullable RevisionTail tail(long after) {
+        return flusher.tail(pins, after);
+    }
+
+    /**
+     * Replaces the content with a store that was built separately and has applied more of the log. Called on the apply
+     * loop between two entries. Afterwards the caller must reload what it caches of the small tables, leases first, and
+     * call {@link #setLeases} again.
+     *
+     * <p>Reads in progress finish in the old store; later reads use the new one. Open images become unusable. The new
+     * store completes compactions that are still pending.
+     *
+     * @return closes the old store and waits for its readers; close it on a thread that may block
+     * @throws IllegalArgumentException when the other store is not newer than this one
+     * @throws StoreFailedException when the files cannot be exchanged
+     */
+    public Retired replace(StoreReplacement newer) {
+        state.checkWritable();
+        if (state.overlay().isEntryOwner()) {
+            throw new IllegalStateException("cannot replace the store within an entry");
+        }
+        long index = newer.applied().index();
+        if (index <= appliedIndex) {
+            throw new IllegalArgumentException(
+                    "new store has applied index " + index + ", expected more than " + appliedIndex);
+        }
+        Backend before = flusher.replace(newer.take(state.failure()), newer.recovered(), pins);
+        appliedIndex = index;
+        leaseScan = LeaseKeyScan.none(state);
+        accounting.quotas().restore(tables);
+        return before::close;
+    }
+
+    /** Flushes the changes of complete entries, waits for readers and closes the backend. Idempotent. */
+    @Override
+    public void close() {
+        flusher.close();
+    }
+}

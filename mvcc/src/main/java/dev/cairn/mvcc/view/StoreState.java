@@ -1,0 +1,218 @@
+package dev.cairn.mvcc.view;
+
+import dev.cairn.mvcc.DamagedStoreException;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.KvException.Reason;
+import dev.cairn.mvcc.StoreFailedException;
+import dev.cairn.mvcc.backend.Backend;
+import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.format.DictionaryTable;
+import dev.cairn.mvcc.format.RevisionReader;
+import dev.cairn.mvcc.format.StoreFailure;
+import dev.cairn.mvcc.index.BufferedIndex;
+import dev.cairn.mvcc.index.KeyCounts;
+import dev.cairn.mvcc.overlay.Overlay;
+import dev.cairn.mvcc.overlay.OverlayGeneration;
+
+/**
+ * The state shared by the parts of a store: the backend, the overlay on top of it, and the two revisions that limit
+ * what can be read. Thread-safe; each field has a single writer.
+ *
+ * <p>Invariants: compacted &le; current, and neither decreases. A revision is published here after all its versions are
+ * in the overlay, so a thread that has read {@link #current} finds them. A compaction is published here before anything
+ * is removed, so a thread that opens a view and then reads {@link #compacted} knows which revisions the view can serve.
+ *
+ * <p><b>Replacement.</b> Overlay and backend are exchanged together ({@link #replace}), so a view never mixes the old
+ * and the new store. The order of publication preserves the invariants: first the new compacted revision, then overlay
+ * and backend, then the new current revision.
+ */
+public final class StoreState {
+    /** The parts from which a view is created. */
+    private record Base(BufferedIndex backend, Overlay overlay, KeyCounts counts) {}
+
+    private final StoreFailure failure;
+    private final RevisionReader revisions;
+
+    private volatile Base base;
+
+    // Written by the apply loop.
+    private volatile long current;
+    private volatile long compacted;
+    private volatile long keys;
+
+    /** Written under the flusher's lock. */
+    private volatile long savedBytes;
+
+    private volatile boolean closed;
+
+    public StoreState(
+            BufferedIndex backend, StoreFailure failure, KeyCounts counts, long current, long compacted, long keys) {
+        this.base = new Base(backend, new Overlay(), counts);
+        this.failure = failure;
+        this.current = current;
+        this.compacted = compacted;
+        this.keys = keys;
+        this.revisions = new RevisionReader(failure);
+        refreshSavedBytes();
+    }
+
+    public BufferedIndex backend() {
+        return base.backend();
+    }
+
+    public Overlay overlay() {
+        return base.overlay();
+    }
+
+    public KeyCounts counts() {
+        return base.counts();
+    }
+
+    /**
+     * Switches to another backend, with an empty overlay and no key counts. Called on the apply loop, between two
+     * entries, while holding the flusher's lock.
+     *
+     * @return the previous backend, which may still have readers
+     */
+    public Backend replace(BufferedIndex newer, long newCurrent, long newCompacted, long newKeys) {
+        Backend before = base.backend();
+        compacted = Math.max(compacted, newCompacted);
+        base = new Base(newer, new Overlay(), new KeyCounts(base.counts().sizes()));
+        publish(newCurrent, newKeys);
+        refreshSavedBytes();
+        return before;
+    }
+
+    public RevisionReader revisions() {
+        return revisions;
+    }
+
+    /** See {@link DictionaryTable#savedBytes}. */
+    public long savedBytes() {
+        return savedBytes;
+    }
+
+    /** Called after each commit that changes the table {@code rev}. */
+    public void refreshSavedBytes() {
+        try (ReadTxn txn = backend().read()) {
+            savedBytes = DictionaryTable.read(txn).savedBytes();
+        }
+    }
+
+    public long current() {
+        return current;
+    }
+
+    public long compacted() {
+        return compacted;
+    }
+
+    public long keys() {
+        return keys;
+    }
+
+    /** Makes the revision visible to readers. Called on the apply loop. */
+    public void publish(long revision, long liveKeys) {
+        keys = liveKeys;
+        current = revision;
+    }
+
+    /** Makes the history below the revision unreadable. Called on the apply loop. */
+    public void compact(long revision) {
+        compacted = revision;
+    }
+
+    /** Opens a view of everything published before the call. Close it. */
+    public ReadView open() {
+        while (true) {
+            checkOpen();
+            Base at = base;
+            Overlay.View view = at.overlay().view();
+            try {
+                return new ReadView(view, at.backend().read(), at.counts(), revisions, failure);
+            } catch (IllegalStateException e) {
+                // Either the whole store is closed, or only this backend, because it was replaced after {@code base}
+                // was read.
+                if (at == base) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * Checks that a view can be read at a revision. The view must have been opened before the call.
+     *
+     * @param newest the current revision, read before the view was opened
+     */
+    public void checkReadable(long revision, long newest) throws KvException {
+        if (revision > newest) {
+            throw new KvException(Reason.FUTURE_REVISION);
+        }
+        if (revision < compacted) {
+            throw new KvException(Reason.COMPACTED);
+        }
+    }
+
+    public void checkOpen() {
+        if (closed) {
+            throw new IllegalStateException("the store is closed");
+        }
+    }
+
+    /** Opens a view of the backend's content only, without the overlay. */
+    public ReadView stored() {
+        while (true) {
+            Base at = base;
+            try {
+                return new ReadView(
+                        new Overlay.View(new OverlayGeneration(), null),
+                        at.backend().read(),
+                        at.counts(),
+                        revisions,
+                        failure);
+            } catch (IllegalStateException e) {
+                if (at == base) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Records failures of the backend. */
+    public StoreFailure failure() {
+        return failure;
+    }
+
+    /** Reports damage of the backend. The caller throws the result. */
+    public DamagedStoreException damaged(String damage) {
+        return failure.damaged(damage);
+    }
+
+    /** Checks that the store accepts writes. */
+    public void checkWritable() {
+        checkOpen();
+        Throwable cause = failure.cause();
+        if (cause != null) {
+            throw new StoreFailedException(cause);
+        }
+    }
+
+    public boolean hasFailed() {
+        return failure.cause() != null;
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
+    public void close() {
+        closed = true;
+    }
+
+    /** Records a failure of the backend. From now on the store accepts no writes. The caller throws the result. */
+    public StoreFailedException fail(Throwable cause) {
+        failure.fail(cause);
+        return new StoreFailedException(cause);
+    }
+}

@@ -1,0 +1,295 @@
+package dev.cairn.mvcc.write;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.mvcc.Event;
+import dev.cairn.mvcc.EventListener;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.LeaseAttachments;
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.accounting.Accounting;
+import dev.cairn.mvcc.flush.StoreFlusher;
+import dev.cairn.mvcc.format.KeyState;
+import dev.cairn.mvcc.format.KeyValues;
+import dev.cairn.mvcc.format.Layout;
+import dev.cairn.mvcc.format.Version;
+import dev.cairn.mvcc.overlay.OverlayGeneration;
+import dev.cairn.mvcc.range.KeyValueCollector;
+import dev.cairn.mvcc.range.ResponseRetention;
+import dev.cairn.mvcc.view.RangeCursor;
+import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.StoreState;
+import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
+import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.PutResponse;
+import dev.cairn.proto.etcdserverpb.ResponseHeader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes of one request, which share one main revision. Confined to the apply loop, inside an entry.
+ *
+ * <p>Changes are added to the overlay immediately. Only this scope can see them, because their revision is above the
+ * current one. {@link #finish} publishes the revision if there was a change. If the changes take too much memory, they
+ * are flushed in parts meanwhile. No method here refuses a request: the caller has made all checks before.
+ */
+public final class WriteScope implements AutoCloseable {
+    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+    private static final int KEYS_AT_ONCE = 1000;
+
+    private final StoreState state;
+    private final Accounting accounting;
+    private final LeaseAttachments leases;
+    private final LeaseKeyScan scan;
+    private final StoreFlusher flusher;
+    private final ResponseRetention retention;
+    private final long base;
+
+    // Replaced when the flusher takes over the changes written so far.
+    private ReadView view;
+    private OverlayGeneration active;
+
+    /** The events of all changes; empty if a part of the changes was flushed already. */
+    private final List<Event> events = new ArrayList<>();
+
+    private long changes;
+    private boolean partlyFlushed;
+    private long keys;
+
+    public WriteScope(
+            StoreState state,
+            Accounting accounting,
+            StoreFlusher flusher,
+            LeaseAttachments leases,
+            LeaseKeyScan scan,
+            ResponseRetention retention) {
+        this.flusher = flusher;
+        this.state = state;
+        this.accounting = accounting;
+        this.leases = leases;
+        this.scan = scan;
+        this.retention = retention;
+        this.active = state.overlay().active();
+        this.base = state.current();
+        this.keys = state.keys();
+        this.view = state.open();
+    }
+
+    public ReadView view() {
+        return view;
+    }
+
+    /** The revision for a response header at this point of the request. */
+    long revision() {
+        return changes == 0 ? base : base + 1;
+    }
+
+    public PutResponse put(PutRequest request) {
+        ByteString key = KeyRange.copyOf(request.getKey());
+        KeyState old = view.newest(key);
+        boolean lives = old != null && !old.tombstone();
+        KeyValueCollector previous = null;
+        if (request.getPrevKv() && old != null) {
+            previous = new KeyValueCollector(retention, PutResponse.PREV_KV_FIELD_NUMBER, base);
+            addPrevious(old, previous);
+        }
+        ByteString value = request.getValue();
+        if (request.getIgnoreValue() && lives && old != null) {
+            ByteBuffer kept = view.keyValueBuffer(old.revision(), old.id());
+            value = ByteString.copyFrom(KeyValues.valueOf(kept));
+        }
+        long oldLease = lives && old != null ? old.lease() : 0;
+        long lease = request.getIgnoreLease() ? oldLease : request.getLease();
+        long create = lives && old != null ? old.create() : base + 1;
+        long version = lives && old != null ? old.version() + 1 : 1;
+        Revision revision = nextRevision();
+        Predecessor predecessor = predecessor(old, revision);
+        ByteString keyValue = KeyValues.encode(key, create, revision.main(), version, value, lease);
+        KeyState created = new KeyState(
+                predecessor.id(), revision, predecessor.nextStep(), false, create, version, lease, keyValue.size());
+        accounting.quotas().written(view, key, old, value);
+        add(key, created, predecessor, keyValue);
+        if (!lives) {
+            keys++;
+            scan.keyCreated(key);
+        }
+        if (oldLease != lease && oldLease != 0) {
+            leases.detach(oldLease, key);
+        }
+        if (lease != 0) {
+            leases.attach(lease, key);
+        }
+        PutResponse.Builder response = PutResponse.newBuilder().setHeader(header(revision()));
+        if (previous == null) {
+            return response.build();
+        }
+        previous.kept().forEach(each -> response.setPrevKv(KeyValues.decode(each)));
+        PutResponse built = response.build();
+        retention.assign(built, previous.deferred());
+        return built;
+    }
+
+    /** Adds the version that a write replaces to the response, if it exists and the response is needed. */
+    private void addPrevious(KeyState old, KeyValueCollector previous) {
+        if (old.tombstone() || !retention.isRead()) {
+            return;
+        }
+        if (!previous.isFull()) {
+            previous.keep(ByteString.copyFrom(view.keyValueBuffer(old.revision(), old.id())));
+            return;
+        }
+        try {
+            previous.defer(old.revision(), old.id(), view.keyValueBytes(old.revision(), old.id()));
+        } catch (KvException e) {
+            retention.giveUp();
+        }
+    }
+
+    public DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
+        KeyValueCollector previous = new KeyValueCollector(retention, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, base);
+        KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
+        long deleted = 0;
+        if (range.isSingle()) {
+            deleted += delete(KeyRange.copyOf(range.start()), request.getPrevKv() ? previous : null) ? 1 : 0;
+        } else {
+            // Deletes in batches: a cursor must not continue over keys that were changed since, and a list of all keys
+            // could be long.
+            List<ByteString> found;
+            KeyRange left = range;
+            do {
+                found = nextKeys(left);
+                for (ByteString key : found) {
+                    deleted += delete(key, request.getPrevKv() ? previous : null) ? 1 : 0;
+                }
+                left = found.isEmpty()
+                        ? left
+                        : new KeyRange(found.get(found.size() - 1).concat(ZERO), range.end());
+            } while (found.size() == KEYS_AT_ONCE);
+        }
+        DeleteRangeResponse.Builder response =
+                DeleteRangeResponse.newBuilder().setHeader(header(revision())).setDeleted(deleted);
+        previous.kept().forEach(each -> response.addPrevKvs(KeyValues.decode(each)));
+        DeleteRangeResponse built = response.build();
+        retention.assign(built, previous.deferred());
+        return built;
+    }
+
+    /** The first live keys of the range. */
+    private List<ByteString> nextKeys(KeyRange range) {
+        List<ByteString> found = new ArrayList<>();
+        try (RangeCursor cursor = view.range(range, Long.MAX_VALUE - 1)) {
+            while (found.size() < KEYS_AT_ONCE && cursor.next()) {
+                found.add(cursor.key());
+            }
+        }
+        return found;
+    }
+
+    /** Deletes those of the keys that exist, in key order. */
+    public int deleteKeys(Collection<ByteString> wanted) {
+        List<ByteString> sorted = new ArrayList<>(wanted);
+        sorted.sort(KeyRange.KEY_ORDER);
+        int deleted = 0;
+        for (ByteString key : sorted) {
+            deleted += delete(key, null) ? 1 : 0;
+        }
+        return deleted;
+    }
+
+    private boolean delete(ByteString key, @Nullable KeyValueCollector previous) {
+        KeyState old = view.newest(key);
+        if (old == null || old.tombstone()) {
+            return false;
+        }
+        if (previous != null) {
+            addPrevious(old, previous);
+        }
+        Revision revision = nextRevision();
+        Predecessor predecessor = predecessor(old, revision);
+        KeyState deleted = KeyState.tombstone(predecessor.id(), revision, predecessor.nextStep());
+        accounting.quotas().written(view, key, old, null);
+        add(key, deleted, predecessor, KeyValues.tombstone(key));
+        keys--;
+        scan.keyDeleted(key);
+        if (old.lease() != 0) {
+            leases.detach(old.lease(), key);
+        }
+        return true;
+    }
+
+    private Revision nextRevision() {
+        return new Revision(base + 1, changes);
+    }
+
+    /**
+     * The version that a new version follows.
+     *
+     * @param id the id of the key
+     * @param step the step of that version; 0 if there is none
+     */
+    private record Predecessor(Revision id, @Nullable Revision revision, int step, boolean tombstone) {
+        int nextStep() {
+            return Layout.nextStep(step);
+        }
+    }
+
+    /**
+     * A tombstone below the compacted revision is treated as absent, whether or not it has been removed yet, so the key
+     * gets a new id. Therefore the tombstone and its {@code idx} entry may be removed at any time before or after this
+     * version is flushed.
+     */
+    private Predecessor predecessor(@Nullable KeyState old, Revision revision) {
+        if (old == null || (old.tombstone() && old.revision().main() < state.compacted())) {
+            return new Predecessor(revision, null, 0, false);
+        }
+        return new Predecessor(old.id(), old.revision(), old.step(), old.tombstone());
+    }
+
+    private void add(ByteString key, KeyState created, Predecessor predecessor, ByteString keyValue) {
+        Version version = new Version(
+                key, created, keyValue, predecessor.revision(), predecessor.tombstone(), active.newest(key));
+        active.add(version);
+        accounting.writes().record(key);
+        changes++;
+        if (!partlyFlushed) {
+            events.add(version.event());
+        }
+        if (flusher.isPartDue(changes)) {
+            view.close();
+            flusher.flushPart();
+            partlyFlushed = true;
+            events.clear();
+            active = state.overlay().active();
+            view = state.open();
+        }
+    }
+
+    private static ResponseHeader header(long revision) {
+        return ResponseHeader.newBuilder().setRevision(revision).build();
+    }
+
+    /** Publishes the revision to readers and then notifies the listener. */
+    public void finish(EventListener listener) {
+        close();
+        if (changes > 0) {
+            FailPoint.BEFORE_WRITEBACK_BUF.hit();
+            state.publish(base + 1, keys);
+            FailPoint.AFTER_WRITEBACK_BUF.hit();
+            if (partlyFlushed) {
+                listener.onLongRevision(base + 1);
+            } else {
+                listener.onEvents(base + 1, List.copyOf(events));
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        view.close();
+    }
+}
