@@ -289,6 +289,7 @@ class ModuleBordersTest {
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(
                                 "dev.cairn.v2..",
+                                "dev.cairn.json",
                                 "dev.cairn.proto.etcdserverpb",
                                 "dev.cairn.proto.mvccpb",
                                 "com.google.protobuf",

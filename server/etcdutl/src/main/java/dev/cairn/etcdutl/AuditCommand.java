@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl;
 
-import com.google.gson.Gson;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.audit.AuditVerifier;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -35,7 +35,13 @@ final class AuditCommand {
         AuditVerifier.Result chain = AuditVerifier.verify(file, expected);
         PrintWriter out = spec.commandLine().getOut();
         if (Main.of(spec).output().choosesJson()) {
-            out.println(new Gson().toJson(chain));
+            out.println(new JsonWriter()
+                    .beginObject()
+                    .field("first", chain.first())
+                    .field("last", chain.last())
+                    .field("hash", chain.hash())
+                    .field("gaps", chain.gaps())
+                    .endObject());
             return;
         }
         out.println(

@@ -2,7 +2,7 @@ package dev.cairn.etcdutl;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import dev.cairn.server.http.Json;
+import dev.cairn.json.JsonWriter;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -13,23 +13,23 @@ final class Fields {
     private static final int SHOWN_BYTES = 200;
 
     private final List<String> line = new ArrayList<>();
-    private final List<String> json = new ArrayList<>();
+    private final JsonWriter json = new JsonWriter().beginObject();
 
     Fields number(String name, long value) {
         line.add(name + ":" + value);
-        json.add(Json.quote(name) + ":" + value);
+        json.field(name, value);
         return this;
     }
 
     Fields text(String name, String value) {
         line.add(name + ":" + value);
-        json.add(Json.quote(name) + ":" + Json.quote(value));
+        json.field(name, value);
         return this;
     }
 
     Fields flag(String name) {
         line.add(name);
-        json.add(Json.quote(name) + ":true");
+        json.field(name, true);
         return this;
     }
 
@@ -39,12 +39,12 @@ final class Fields {
         ByteString start = whole ? value : value.substring(0, SHOWN_BYTES);
         line.add(name + ":\"" + TextFormat.escapeBytes(start) + "\""
                 + (whole ? "" : "... (" + value.size() + " bytes)"));
-        json.add(Json.quote(name) + ":\"" + Base64.getEncoder().encodeToString(value.toByteArray()) + "\"");
+        json.field(name, Base64.getEncoder().encodeToString(value.toByteArray()));
         return this;
     }
 
     String shown(Output output) {
-        return output == Output.JSON ? "{" + String.join(",", json) + "}" : String.join(" ", line);
+        return output == Output.JSON ? json + "}" : String.join(" ", line);
     }
 
     /** Returns the format if dumps support it. */

@@ -1,5 +1,6 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
@@ -57,8 +58,15 @@ final class HashKvCommand implements Callable<Integer> {
             case SIMPLE -> out.println(digest + ", " + at + ", " + compacted);
             case TABLE -> Table.print(out, TITLES, List.of(digest, at, compacted));
             case JSON ->
-                out.println(
-                        "{\"hash\":" + digest + ",\"hashRevision\":" + at + ",\"compactRevision\":" + compacted + "}");
+                out.println(new JsonWriter()
+                        .beginObject()
+                        .name("hash")
+                        .raw(digest)
+                        .name("hashRevision")
+                        .raw(at)
+                        .name("compactRevision")
+                        .raw(compacted)
+                        .endObject());
             case FIELDS -> {
                 out.println("\"Hash\" : " + digest);
                 out.println("\"Hash revision\" : " + at);

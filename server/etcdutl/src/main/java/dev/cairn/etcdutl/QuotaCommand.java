@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.proto.cairnpb.NoArguments;
@@ -110,9 +110,9 @@ final class QuotaCommand {
     private void print(List<QuotaUsage> quotas, boolean json) {
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
-            JsonArray all = new JsonArray();
-            quotas.forEach(usage -> all.add(json(usage)));
-            out.println(all);
+            JsonWriter all = new JsonWriter(JsonEscapes.PLAIN).beginArray();
+            quotas.forEach(usage -> write(all, usage));
+            out.println(all.endArray());
         } else {
             Table.print(out, TITLES, quotas.stream().map(QuotaCommand::row).toList(), 1);
         }
@@ -134,15 +134,15 @@ final class QuotaCommand {
         return limit == 0 ? "-" : format.apply(limit);
     }
 
-    private static JsonObject json(QuotaUsage usage) {
-        JsonObject json = new JsonObject();
-        json.addProperty("prefix", KeyText.of(usage.getQuota().getPrefix()));
-        json.addProperty("keys", usage.getKeys());
-        json.addProperty("soft_keys", usage.getQuota().getSoftKeys());
-        json.addProperty("max_keys", usage.getQuota().getMaxKeys());
-        json.addProperty("bytes", usage.getBytes());
-        json.addProperty("soft_bytes", usage.getQuota().getSoftBytes());
-        json.addProperty("max_bytes", usage.getQuota().getMaxBytes());
-        return json;
+    private static void write(JsonWriter json, QuotaUsage usage) {
+        json.beginObject();
+        json.field("prefix", KeyText.of(usage.getQuota().getPrefix()));
+        json.field("keys", usage.getKeys());
+        json.field("soft_keys", usage.getQuota().getSoftKeys());
+        json.field("max_keys", usage.getQuota().getMaxKeys());
+        json.field("bytes", usage.getBytes());
+        json.field("soft_bytes", usage.getQuota().getSoftBytes());
+        json.field("max_bytes", usage.getQuota().getMaxBytes());
+        json.endObject();
     }
 }

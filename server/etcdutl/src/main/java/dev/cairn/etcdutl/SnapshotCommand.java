@@ -1,5 +1,6 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.json.JsonWriter;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,9 +66,14 @@ final class SnapshotCommand implements Runnable {
                 case SIMPLE -> out.println(String.join(", ", row));
                 case TABLE -> Table.print(out, TITLES, row);
                 case JSON ->
-                    out.printf(
-                            "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}%n",
-                            hash, status.revision(), status.keys(), status.bytes(), status.version());
+                    out.println(new JsonWriter()
+                            .beginObject()
+                            .field("hash", hash)
+                            .field("revision", status.revision())
+                            .field("totalKey", status.keys())
+                            .field("totalSize", status.bytes())
+                            .field("version", status.version())
+                            .endObject());
                 case FIELDS -> {
                     out.println("\"Hash\" : " + hash);
                     out.println("\"Revision\" : " + status.revision());

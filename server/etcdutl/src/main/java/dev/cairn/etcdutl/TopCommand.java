@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.UsageRequest;
@@ -119,27 +119,25 @@ final class TopCommand implements Callable<Integer> {
                 Double.toString(rate(group.getReads(), usage)));
     }
 
-    private static JsonObject json(UsageResponse usage) {
-        JsonArray groups = new JsonArray();
-        usage.getGroupsList().forEach(group -> groups.add(json(group, usage)));
-        JsonObject json = new JsonObject();
-        json.addProperty("revision", usage.getRevision());
-        json.addProperty("incomplete", usage.getIncomplete());
-        json.add("total", json(usage.getTotal(), usage));
-        json.add("groups", groups);
-        return json;
+    private static String json(UsageResponse usage) {
+        JsonWriter json = new JsonWriter(JsonEscapes.PLAIN).beginObject();
+        json.field("revision", usage.getRevision()).field("incomplete", usage.getIncomplete());
+        write(json.name("total"), usage.getTotal(), usage);
+        json.name("groups").beginArray();
+        usage.getGroupsList().forEach(group -> write(json, group, usage));
+        return json.endArray().endObject().toString();
     }
 
-    private static JsonObject json(PrefixUsage group, UsageResponse usage) {
-        JsonObject json = new JsonObject();
-        json.addProperty("prefix", KeyText.of(group.getPrefix()));
-        json.addProperty("keys", group.getKeys());
-        json.addProperty("bytes", group.getBytes());
-        json.addProperty("history_bytes", group.getHistoryBytes());
-        json.addProperty("leased_keys", group.getLeasedKeys());
-        json.addProperty("writes_per_second", rate(group.getWrites(), usage));
-        json.addProperty("reads_per_second", rate(group.getReads(), usage));
-        return json;
+    private static void write(JsonWriter json, PrefixUsage group, UsageResponse usage) {
+        json.beginObject();
+        json.field("prefix", KeyText.of(group.getPrefix()));
+        json.field("keys", group.getKeys());
+        json.field("bytes", group.getBytes());
+        json.field("history_bytes", group.getHistoryBytes());
+        json.field("leased_keys", group.getLeasedKeys());
+        json.name("writes_per_second").raw(Double.toString(rate(group.getWrites(), usage)));
+        json.name("reads_per_second").raw(Double.toString(rate(group.getReads(), usage)));
+        json.endObject();
     }
 
     /** For each second, with one decimal. */

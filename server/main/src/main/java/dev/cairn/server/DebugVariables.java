@@ -1,9 +1,8 @@
 package dev.cairn.server;
 
-import dev.cairn.raft.PeerProgress;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.server.api.Completion;
-import dev.cairn.server.http.Json;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.membership.RaftGroup;
 import dev.cairn.server.metrics.Metrics;
@@ -15,7 +14,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 
 /**
  * The variables under {@code /debug/vars}, with etcd's names: the command line, the limit of open files, memory figures
@@ -33,7 +31,7 @@ final class DebugVariables {
     /** The variables as JSON texts. The Raft state is left out if the Raft core does not answer. */
     CompletionStage<Map<String, String>> read() {
         Map<String, String> variables = new TreeMap<>();
-        variables.put("cmdline", commandLine.stream().map(Json::quote).collect(Collectors.joining(",", "[", "]")));
+        variables.put("cmdline", new JsonWriter().strings(commandLine).toString());
         variables.put("file_descriptor_limit", String.format("%.0f", Metrics.openFilesMax()));
         variables.put("memstats", memory());
         CompletableFuture<Map<String, String>> read = new CompletableFuture<>();
@@ -55,36 +53,39 @@ final class DebugVariables {
             collections += Math.max(0, collector.getCollectionCount());
             millis += Math.max(0, collector.getCollectionTime());
         }
-        return "{\"Alloc\":" + heap.getUsed() + ",\"Sys\":" + (heap.getCommitted() + other.getCommitted())
-                + ",\"HeapAlloc\":"
-                + heap.getUsed() + ",\"HeapSys\":" + heap.getCommitted() + ",\"HeapIdle\":"
-                + (heap.getCommitted() - heap.getUsed()) + ",\"HeapInuse\":" + heap.getUsed() + ",\"OtherSys\":"
-                + other.getCommitted() + ",\"PauseTotalNs\":" + millis * 1_000_000 + ",\"NumGC\":" + collections + "}";
+        return new JsonWriter()
+                .beginObject()
+                .field("Alloc", heap.getUsed())
+                .field("Sys", heap.getCommitted() + other.getCommitted())
+                .field("HeapAlloc", heap.getUsed())
+                .field("HeapSys", heap.getCommitted())
+                .field("HeapIdle", heap.getCommitted() - heap.getUsed())
+                .field("HeapInuse", heap.getUsed())
+                .field("OtherSys", other.getCommitted())
+                .field("PauseTotalNs", millis * 1_000_000)
+                .field("NumGC", collections)
+                .endObject()
+                .toString();
     }
 
     /** The format of etcd's Raft status. */
     private static String text(RaftStatus status) {
-        StringBuilder progress = new StringBuilder("{");
-        status.progress().forEach((member, at) -> {
-            if (progress.length() > 1) {
-                progress.append(',');
-            }
-            progress.append(Json.quote(MemberIdentity.hex(member))).append(':').append(text(at));
+        JsonWriter json = new JsonWriter()
+                .beginObject()
+                .field("id", MemberIdentity.hex(status.id()))
+                .field("term", status.hardState().term())
+                .field("vote", MemberIdentity.hex(status.hardState().vote()))
+                .field("commit", status.hardState().commit())
+                .field("lead", MemberIdentity.hex(status.softState().leader()))
+                .field("raftState", status.softState().role().wireName())
+                .field("applied", status.applied());
+        json.name("progress").beginObject();
+        status.progress().forEach((member, progress) -> {
+            json.name(MemberIdentity.hex(member)).beginObject();
+            json.field("match", progress.match()).field("next", progress.next());
+            json.field("state", progress.state().wireName()).endObject();
         });
-        return "{\"id\":" + id(status.id()) + ",\"term\":" + status.hardState().term() + ",\"vote\":"
-                + id(status.hardState().vote()) + ",\"commit\":"
-                + status.hardState().commit() + ",\"lead\":"
-                + id(status.softState().leader()) + ",\"raftState\":"
-                + Json.quote(status.softState().role().wireName()) + ",\"applied\":" + status.applied()
-                + ",\"progress\":" + progress.append('}') + ",\"leadtransferee\":" + id(status.leadTransferee()) + "}";
-    }
-
-    private static String text(PeerProgress progress) {
-        return "{\"match\":" + progress.match() + ",\"next\":" + progress.next() + ",\"state\":"
-                + Json.quote(progress.state().wireName()) + "}";
-    }
-
-    private static String id(long member) {
-        return Json.quote(MemberIdentity.hex(member));
+        json.endObject().field("leadtransferee", MemberIdentity.hex(status.leadTransferee()));
+        return json.endObject().toString();
     }
 }

@@ -1,12 +1,15 @@
 package dev.cairn.v2;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -14,27 +17,26 @@ import org.jspecify.annotations.Nullable;
 final class EventJson {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    private static final String NODES = ",\"nodes\":[";
-
     private EventJson() {}
 
     /** An event with its line end, as used in responses and streams. */
     static String event(String action, @Nullable Node node, @Nullable Node prevNode, long nowNanos) {
-        StringBuilder json = new StringBuilder("{\"action\":").append(JsonText.quote(action));
+        JsonWriter json = new JsonWriter(JsonEscapes.V2_KEYS).beginObject().field("action", action);
         if (node != null) {
-            json.append(",\"node\":");
-            node(node, nowNanos, json);
+            node(node, nowNanos, json.name("node"));
         }
         if (prevNode != null) {
-            json.append(",\"prevNode\":");
-            node(prevNode, nowNanos, json);
+            node(prevNode, nowNanos, json.name("prevNode"));
         }
-        return json.append("}\n").toString();
+        return json.endObject() + "\n";
     }
 
     /** The event of a read, split into parts of about the given length. A part may be longer by one node. */
     static Iterator<String> parts(Node read, long nowNanos, int partLength) {
-        StringBuilder json = new StringBuilder("{\"action\":\"get\",\"node\":");
+        JsonWriter json = new JsonWriter(JsonEscapes.V2_KEYS)
+                .beginObject()
+                .field("action", "get")
+                .name("node");
         Deque<Open> open = new ArrayDeque<>();
         begin(read, nowNanos, json);
         open.push(new Open(read));
@@ -46,12 +48,13 @@ final class EventJson {
 
             @Override
             public String next() {
+                if (open.isEmpty()) {
+                    throw new NoSuchElementException();
+                }
                 while (!open.isEmpty() && json.length() < partLength) {
                     step();
                 }
-                String part = json.toString();
-                json.setLength(0);
-                return part;
+                return open.isEmpty() ? json.endObject().drain() + "\n" : json.drain();
             }
 
             private void step() {
@@ -59,16 +62,13 @@ final class EventJson {
                 List<Node> children = directory.node.children();
                 if (directory.next < children.size()) {
                     Node child = children.get(directory.next);
-                    json.append(directory.next == 0 ? NODES : ",");
                     directory.next++;
                     begin(child, nowNanos, json);
                     open.push(new Open(child));
                     return;
                 }
-                json.append(children.isEmpty() ? "" : "]");
                 end(directory.node, json);
                 open.pop();
-                json.append(open.isEmpty() ? "}\n" : "");
             }
         };
     }
@@ -85,54 +85,36 @@ final class EventJson {
         }
     }
 
-    private static void node(Node node, long nowNanos, StringBuilder json) {
+    private static void node(Node node, long nowNanos, JsonWriter json) {
         begin(node, nowNanos, json);
-        if (!node.children().isEmpty()) {
-            String divider = NODES;
-            for (Node child : node.children()) {
-                json.append(divider);
-                node(child, nowNanos, json);
-                divider = ",";
-            }
-            json.append(']');
+        for (Node child : node.children()) {
+            node(child, nowNanos, json);
         }
         end(node, json);
     }
 
     /** Writes the part of a node that precedes its child nodes. */
-    private static void begin(Node node, long nowNanos, StringBuilder json) {
-        json.append('{');
-        int begin = json.length();
-        if (!node.path().isEmpty()) {
-            json.append(",\"key\":");
-            JsonText.quote(node.path(), json);
-        }
+    private static void begin(Node node, long nowNanos, JsonWriter json) {
+        json.beginObject().optional("key", node.path()).optional("dir", node.dir());
         ByteString value = node.value();
-        if (node.dir()) {
-            json.append(",\"dir\":true");
-        } else if (value != null) {
-            json.append(",\"value\":");
-            JsonText.quote(value.toStringUtf8(), json);
+        if (!node.dir() && value != null) {
+            json.field("value", value.toStringUtf8());
         }
         if (node.expiration() != 0) {
-            json.append(",\"expiration\":\"").append(time(node.expiration())).append('"');
-            number(",\"ttl\":", ttl(node.expiration(), nowNanos), json);
+            json.field("expiration", time(node.expiration())).optional("ttl", ttl(node.expiration(), nowNanos));
         }
-        if (json.length() > begin) {
-            json.deleteCharAt(begin);
+        if (!node.children().isEmpty()) {
+            json.name("nodes").beginArray();
         }
     }
 
-    private static void end(Node node, StringBuilder json) {
-        number(",\"modifiedIndex\":", node.modified(), json);
-        number(",\"createdIndex\":", node.created(), json);
-        json.append('}');
-    }
-
-    private static void number(String name, long value, StringBuilder json) {
-        if (value != 0) {
-            json.append(name).append(value);
+    private static void end(Node node, JsonWriter json) {
+        if (!node.children().isEmpty()) {
+            json.endArray();
         }
+        json.optional("modifiedIndex", node.modified())
+                .optional("createdIndex", node.created())
+                .endObject();
     }
 
     /** Remaining seconds, rounded up. */

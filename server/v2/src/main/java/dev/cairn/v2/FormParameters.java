@@ -1,6 +1,7 @@
 package dev.cairn.v2;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.json.JsonEscapes;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -115,7 +116,7 @@ final class FormParameters {
         private static final long serialVersionUID = 1L;
 
         BadEscape(String escape) {
-            super("invalid URL escape " + JsonText.quote(escape), null, false, false);
+            super("invalid URL escape " + JsonEscapes.V2_KEYS.quote(escape), null, false, false);
         }
 
         @Override

@@ -1,5 +1,8 @@
 package dev.cairn.v2;
 
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
+
 /**
  * An error as v2 clients see it. Immutable.
  *
@@ -9,16 +12,8 @@ package dev.cairn.v2;
 public record V2Error(ErrorCode code, String cause, long index) {
     /** The body of the response. */
     public String json() {
-        StringBuilder json = new StringBuilder("{\"errorCode\":")
-                .append(code.number())
-                .append(",\"message\":")
-                .append(JsonText.quote(code.message()));
-        if (!cause.isEmpty()) {
-            json.append(",\"cause\":").append(JsonText.quote(cause));
-        }
-        return json.append(",\"index\":")
-                .append(Long.toUnsignedString(index))
-                .append("}\n")
-                .toString();
+        JsonWriter json = new JsonWriter(JsonEscapes.V2_KEYS).beginObject();
+        json.field("errorCode", code.number()).field("message", code.message()).optional("cause", cause);
+        return json.name("index").unsigned(index).endObject() + "\n";
     }
 }

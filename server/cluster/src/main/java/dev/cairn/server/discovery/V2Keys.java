@@ -1,7 +1,7 @@
 package dev.cairn.server.discovery;
 
+import dev.cairn.json.JsonTree;
 import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.GoJson;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -170,7 +170,7 @@ final class V2Keys {
     private static Answer decode(String text, long index) throws DiscoveryFailure {
         Object json;
         try {
-            json = GoJson.parse(text);
+            json = JsonTree.parse(text, ConfigException::new);
         } catch (ConfigException e) {
             throw new DiscoveryFailure("discovery: bad discovery endpoint", e);
         }
@@ -213,7 +213,7 @@ final class V2Keys {
 
     private static long number(Map<?, ?> fields, String name) {
         try {
-            return fields.get(name) instanceof GoJson.Numeral number ? Long.parseUnsignedLong(number.text()) : 0;
+            return fields.get(name) instanceof JsonTree.Numeral number ? Long.parseUnsignedLong(number.text()) : 0;
         } catch (NumberFormatException e) {
             return 0;
         }

@@ -2,11 +2,10 @@ package dev.cairn.server.peer;
 
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
-import com.google.gson.stream.JsonWriter;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.HashKv;
 import java.io.IOException;
 import java.io.StringReader;
-import java.io.StringWriter;
 
 /**
  * The JSON format of hash requests and responses between members. Zeros are omitted, a missing number is 0, unknown
@@ -23,7 +22,11 @@ final class HashKvFormat {
     private HashKvFormat() {}
 
     static String question(long revision) {
-        return write(out -> number(out, "revision", revision));
+        return new JsonWriter()
+                .beginObject()
+                .optional("revision", revision)
+                .endObject()
+                .toString();
     }
 
     /** @throws IOException when the text is not a valid request */
@@ -40,14 +43,14 @@ final class HashKvFormat {
     }
 
     static String answer(HashKv hash) {
-        return write(out -> {
-            out.name("header").beginObject();
-            number(out, "revision", hash.currentRevision());
-            out.endObject();
-            number(out, "hash", Integer.toUnsignedLong(hash.hash()));
-            number(out, "compact_revision", hash.compactRevision());
-            number(out, "hash_revision", hash.hashRevision());
-        });
+        JsonWriter json = new JsonWriter().beginObject();
+        json.name("header")
+                .beginObject()
+                .optional("revision", hash.currentRevision())
+                .endObject();
+        json.optional("hash", Integer.toUnsignedLong(hash.hash()));
+        json.optional("compact_revision", hash.compactRevision()).optional("hash_revision", hash.hashRevision());
+        return json.endObject().toString();
     }
 
     /** @throws IOException when the text is not a valid response */
@@ -73,28 +76,6 @@ final class HashKvFormat {
             }
         });
         return new HashKv((int) read[1], read[2], read[3], read[0]);
-    }
-
-    private interface Body {
-        void write(JsonWriter out) throws IOException;
-    }
-
-    private static String write(Body body) {
-        StringWriter text = new StringWriter();
-        try (JsonWriter out = new JsonWriter(text)) {
-            out.beginObject();
-            body.write(out);
-            out.endObject();
-        } catch (IOException e) {
-            throw new IllegalStateException("failed to write to a string", e);
-        }
-        return text.toString();
-    }
-
-    private static void number(JsonWriter out, String name, long value) throws IOException {
-        if (value != 0) {
-            out.name(name).value(value);
-        }
     }
 
     private interface Field {

@@ -1,5 +1,6 @@
 package dev.cairn.server.config;
 
+import dev.cairn.json.JsonTree;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.List;
@@ -32,7 +33,7 @@ public record LogRotation(int megabytesMax, int daysMax, int backupsMax, boolean
     static LogRotation parse(String json) throws ConfigException {
         Object document;
         try {
-            document = GoJson.parse(json);
+            document = JsonTree.parse(json, ConfigException::new);
         } catch (ConfigException e) {
             throw new ConfigException("improperly formatted log rotation config: " + e.getMessage());
         }
@@ -48,7 +49,7 @@ public record LogRotation(int megabytesMax, int daysMax, int backupsMax, boolean
             return new LogRotation(0, 0, 0, false, false);
         }
         if (!(document instanceof Map<?, ?> members)) {
-            throw new ConfigException(GoJson.typeOf(document) + " into Go value of type embed.logRotationConfig");
+            throw new ConfigException(JsonTree.typeOf(document) + " into Go value of type embed.logRotationConfig");
         }
         int[] numbers = new int[3];
         boolean[] switches = new boolean[2];
@@ -64,11 +65,11 @@ public record LogRotation(int megabytesMax, int daysMax, int backupsMax, boolean
                 numbers[numberNames.indexOf(name)] = number(name, value);
             } else if (switchNames.contains(name)) {
                 if (!(value instanceof Boolean on)) {
-                    throw new ConfigException(GoJson.typeOf(value) + FIELD + name + " of type bool");
+                    throw new ConfigException(JsonTree.typeOf(value) + FIELD + name + " of type bool");
                 }
                 switches[switchNames.indexOf(name)] = on;
             } else if (name.equals("filename") && !(value instanceof String)) {
-                throw new ConfigException(GoJson.typeOf(value) + FIELD + name + " of type string");
+                throw new ConfigException(JsonTree.typeOf(value) + FIELD + name + " of type string");
             }
         }
         return new LogRotation(numbers[0], numbers[1], numbers[2], switches[0], switches[1]);
@@ -76,8 +77,8 @@ public record LogRotation(int megabytesMax, int daysMax, int backupsMax, boolean
 
     private static int number(String name, Object value) throws ConfigException {
         String where = FIELD + name + " of type int";
-        if (!(value instanceof GoJson.Numeral numeral)) {
-            throw new ConfigException(GoJson.typeOf(value) + where);
+        if (!(value instanceof JsonTree.Numeral numeral)) {
+            throw new ConfigException(JsonTree.typeOf(value) + where);
         }
         String text = numeral.text();
         boolean whole = text.indexOf('.') < 0 && text.indexOf('e') < 0 && text.indexOf('E') < 0;

@@ -423,7 +423,7 @@ class CommandLineTest {
             value = {
                 "ETCD_HEARTBEAT_INTERVAL | foo | invalid value \"foo\" for ETCD_HEARTBEAT_INTERVAL: parse error",
                 "ETCD_PRE_VOTE | foo | invalid value \"foo\" for ETCD_PRE_VOTE: parse error",
-                "ETCD_CONFIG_FILE | /nonexistent | open /nonexistent: no such file or directory",
+                "ETCD_CONFIG_FILE | /no/such/file | open /no/such/file: no such file or directory",
             })
     void shouldNameTheVariableWithABadValue(String variable, String value, String message) {
         Outcome.Exit exit = exit(Map.of(variable, value));

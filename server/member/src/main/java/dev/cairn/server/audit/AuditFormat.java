@@ -1,12 +1,10 @@
 package dev.cairn.server.audit;
 
-import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import dev.cairn.crypto.Digests;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.KeyText;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -63,64 +61,45 @@ final class AuditFormat {
     }
 
     private static String bodyOf(long sequence, AuditRecord record) {
-        StringWriter text = new StringWriter(256);
-        try {
-            JsonWriter json = new JsonWriter(text).beginObject();
-            json.name("seq")
-                    .value(sequence)
-                    .name("time")
-                    .value(Instant.ofEpochMilli(record.timeMillis()).toString());
-            field(json, "user", record.client().user());
-            field(json, "certificate", record.client().certificate());
-            field(json, "address", record.client().address());
-            field(json, "via", record.client().via());
-            field(json, "kind", record.action().kind().text());
-            field(json, "call", record.action().call());
-            keys(json, record.action().keys());
-            field(json, "subject", record.action().subject());
-            if (record.action().endedLease() != 0) {
-                field(json, "lease", Long.toHexString(record.action().endedLease()));
-            }
-            if (record.revision() != 0) {
-                json.name("revision").value(record.revision());
-            }
-            field(json, "outcome", record.outcome());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        JsonWriter json = new JsonWriter(JsonEscapes.PLAIN).beginObject().field("seq", sequence);
+        json.field("time", Instant.ofEpochMilli(record.timeMillis()).toString());
+        field(json, "user", record.client().user());
+        field(json, "certificate", record.client().certificate());
+        field(json, "address", record.client().address());
+        field(json, "via", record.client().via());
+        field(json, "kind", record.action().kind().text());
+        field(json, "call", record.action().call());
+        keys(json, record.action().keys());
+        field(json, "subject", record.action().subject());
+        if (record.action().endedLease() != 0) {
+            field(json, "lease", Long.toHexString(record.action().endedLease()));
         }
-        return text.toString();
+        json.optional("revision", record.revision());
+        field(json, "outcome", record.outcome());
+        return json.toString();
     }
 
-    private static void keys(JsonWriter json, List<AuditRecord.Keys> all) throws IOException {
+    private static void keys(JsonWriter json, List<AuditRecord.Keys> all) {
         if (all.isEmpty()) {
             return;
         }
         json.name("keys").beginArray();
         for (AuditRecord.Keys keys : all.subList(0, Math.min(all.size(), RANGES_MAX))) {
-            json.beginObject()
-                    .name("op")
-                    .value(keys.operation())
-                    .name("key")
-                    .value(shortened(keys.range().start()));
+            json.beginObject().field("op", keys.operation());
+            json.field("key", shortened(keys.range().start()));
             if (!keys.range().isSingle()) {
-                json.name("end").value(shortened(keys.range().rangeEnd()));
+                json.field("end", shortened(keys.range().rangeEnd()));
             }
             json.endObject();
         }
-        json.endArray();
-        if (all.size() > RANGES_MAX) {
-            json.name("more_keys").value(all.size() - RANGES_MAX);
-        }
+        json.endArray().optional("more_keys", Math.max(0, all.size() - RANGES_MAX));
     }
 
     private static String shortened(ByteString key) {
         return key.size() <= TEXT_BYTES_MAX ? KeyText.of(key) : KeyText.of(key.substring(0, TEXT_BYTES_MAX)) + "%...";
     }
 
-    private static void field(JsonWriter json, String name, String value) throws IOException {
-        if (!value.isEmpty()) {
-            json.name(name)
-                    .value(value.length() <= TEXT_BYTES_MAX ? value : value.substring(0, TEXT_BYTES_MAX) + "...");
-        }
+    private static void field(JsonWriter json, String name, String value) {
+        json.optional(name, value.length() <= TEXT_BYTES_MAX ? value : value.substring(0, TEXT_BYTES_MAX) + "...");
     }
 }

@@ -2,13 +2,13 @@ package dev.cairn.server.membership;
 
 import com.google.gson.stream.JsonReader;
 import com.google.protobuf.ByteString;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.IdSet;
 import java.io.IOException;
 import java.io.StringReader;
 import java.math.BigInteger;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * The Raft configuration in the {@code meta} bucket: JSON with etcd's keys, without empty lists.
@@ -22,10 +22,11 @@ public final class ConfStateFormat {
     private ConfStateFormat() {}
 
     public static ByteString encode(Cluster.View view) {
-        StringBuilder json = new StringBuilder("{");
+        JsonWriter json = new JsonWriter().beginObject();
         list(json, "voters", view.members().stream().filter(m -> !m.learner()).toList());
         list(json, "learners", view.members().stream().filter(Member::learner).toList());
-        return ByteString.copyFromUtf8(json.append("\"auto_leave\":false}").toString());
+        return ByteString.copyFromUtf8(
+                json.field("auto_leave", false).endObject().toString());
     }
 
     /** The same configuration as an object of the Raft core. */
@@ -67,11 +68,13 @@ public final class ConfStateFormat {
                 .toArray();
     }
 
-    private static void list(StringBuilder json, String name, List<Member> members) {
+    private static void list(JsonWriter json, String name, List<Member> members) {
         if (!members.isEmpty()) {
-            json.append('"').append(name).append("\":[");
-            json.append(members.stream().map(m -> Long.toUnsignedString(m.id())).collect(Collectors.joining(",")));
-            json.append("],");
+            json.name(name).beginArray();
+            for (Member member : members) {
+                json.unsigned(member.id());
+            }
+            json.endArray();
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.cairn.server.membership;
 
 import com.google.gson.stream.JsonReader;
 import com.google.protobuf.ByteString;
+import dev.cairn.json.JsonWriter;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -18,9 +19,9 @@ final class DowngradeFormat {
 
     /** @param target null when there is no downgrade */
     static ByteString encode(@Nullable String target) {
-        // A version consists of digits and dots, so it needs no escaping.
-        return ByteString.copyFromUtf8(
-                "{\"target-version\":\"" + (target == null ? "" : target) + "\",\"enabled\":" + (target != null) + "}");
+        JsonWriter json = new JsonWriter().beginObject();
+        json.field("target-version", target == null ? "" : target).field("enabled", target != null);
+        return ByteString.copyFromUtf8(json.endObject().toString());
     }
 
     /** Returns the target; null when there is no downgrade. */

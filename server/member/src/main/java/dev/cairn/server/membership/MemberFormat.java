@@ -2,11 +2,11 @@ package dev.cairn.server.membership;
 
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
-import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import java.io.IOException;
 import java.io.StringReader;
-import java.io.StringWriter;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,48 +71,12 @@ public final class MemberFormat {
     }
 
     private static String write(Member member, boolean promote) {
-        StringWriter text = new StringWriter();
-        try (JsonWriter out = new JsonWriter(text)) {
-            out.setHtmlSafe(true);
-            out.beginObject();
-            out.name("id").value(new BigInteger(Long.toUnsignedString(member.id())));
-            out.name("peerURLs");
-            if (promote && member.peerUrls().isEmpty()) {
-                out.nullValue();
-            } else {
-                array(out, member.peerUrls());
-            }
-            if (member.learner()) {
-                out.name("isLearner").value(true);
-            }
-            if (!member.name().isEmpty()) {
-                out.name("name").value(member.name());
-            }
-            urls(out, "clientURLs", member.clientUrls());
-            if (promote) {
-                out.name("isPromote").value(true);
-            }
-            out.endObject();
-        } catch (IOException e) {
-            throw new IllegalStateException("failed to write JSON to a string", e);
-        }
-        return text.toString();
-    }
-
-    /** Writes a list of URLs with its name; nothing when the list is empty. */
-    static void urls(JsonWriter out, String name, List<String> urls) throws IOException {
-        if (!urls.isEmpty()) {
-            out.name(name);
-            array(out, urls);
-        }
-    }
-
-    private static void array(JsonWriter out, List<String> values) throws IOException {
-        out.beginArray();
-        for (String value : values) {
-            out.value(value);
-        }
-        out.endArray();
+        JsonWriter json = new JsonWriter(JsonEscapes.MEMBERS).beginObject();
+        json.name("id").unsigned(member.id());
+        json.name("peerURLs").strings(promote && member.peerUrls().isEmpty() ? null : member.peerUrls());
+        json.optional("isLearner", member.learner()).optional("name", member.name());
+        json.optional("clientURLs", member.clientUrls()).optional("isPromote", promote);
+        return json.endObject().toString();
     }
 
     private static List<String> strings(JsonReader in) throws IOException {

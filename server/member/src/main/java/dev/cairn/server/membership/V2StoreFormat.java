@@ -4,10 +4,10 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,20 +58,19 @@ public final class V2StoreFormat {
         Map<String, Object> root = new LinkedHashMap<>();
         root.put("0", cluster);
         root.put("1", Map.of());
-        return ByteString.copyFromUtf8(json(out -> {
-            out.beginObject().name("Root");
-            node(out, "/", root);
-            out.name("WatcherHub").beginObject().name("EventHistory").beginObject();
-            out.name("Queue").beginObject();
-            out.name("Events").nullValue();
-            out.name("Size").value(0).name("Front").value(0).name("Back").value(0);
-            out.name("Capacity").value(HISTORY_CAPACITY).endObject();
-            out.name("StartIndex").value(0).name("LastIndex").value(0);
-            out.endObject().endObject();
-            out.name("CurrentIndex").value(0);
-            out.name("Stats").beginObject().endObject();
-            out.name("CurrentVersion").value(STORE_VERSION).endObject();
-        }));
+        JsonWriter out = new JsonWriter(JsonEscapes.PLAIN).beginObject();
+        node(out.name("Root"), "/", root);
+        out.name("WatcherHub").beginObject().name("EventHistory").beginObject();
+        out.name("Queue").beginObject();
+        out.name("Events").nullValue();
+        out.field("Size", 0).field("Front", 0).field("Back", 0);
+        out.field("Capacity", HISTORY_CAPACITY).endObject();
+        out.field("StartIndex", 0).field("LastIndex", 0);
+        out.endObject().endObject();
+        out.field("CurrentIndex", 0);
+        out.name("Stats").beginObject().endObject();
+        out.field("CurrentVersion", STORE_VERSION).endObject();
+        return ByteString.copyFromUtf8(out.toString());
     }
 
     /**
@@ -117,11 +116,11 @@ public final class V2StoreFormat {
     }
 
     /** Writes a directory (a map) or a file (a text), with everything below it. */
-    private static void node(JsonWriter out, String path, Object content) throws IOException {
-        out.beginObject().name("Path").value(path);
-        out.name("CreatedIndex").value(0).name("ModifiedIndex").value(0);
-        out.name("ExpireTime").value(NEVER);
-        out.name("Value").value(content instanceof String text ? text : "");
+    private static void node(JsonWriter out, String path, Object content) {
+        out.beginObject().field("Path", path);
+        out.field("CreatedIndex", 0).field("ModifiedIndex", 0);
+        out.field("ExpireTime", NEVER);
+        out.field("Value", content instanceof String text ? text : "");
         out.name("Children");
         if (content instanceof Map<?, ?> children) {
             out.beginObject();
@@ -137,39 +136,14 @@ public final class V2StoreFormat {
     }
 
     private static String attributes(Member member) {
-        return json(out -> {
-            out.beginObject();
-            if (!member.name().isEmpty()) {
-                out.name("name").value(member.name());
-            }
-            MemberFormat.urls(out, "clientURLs", member.clientUrls());
-            out.endObject();
-        });
+        JsonWriter json = new JsonWriter(JsonEscapes.PLAIN).beginObject();
+        json.optional("name", member.name()).optional("clientURLs", member.clientUrls());
+        return json.endObject().toString();
     }
 
     private static String raftAttributes(Member member) {
-        return json(out -> {
-            out.beginObject();
-            MemberFormat.urls(out, "peerURLs", member.peerUrls());
-            if (member.learner()) {
-                out.name("isLearner").value(true);
-            }
-            out.endObject();
-        });
-    }
-
-    private interface Content {
-        void write(JsonWriter out) throws IOException;
-    }
-
-    private static String json(Content content) {
-        StringWriter text = new StringWriter();
-        try (JsonWriter out = new JsonWriter(text)) {
-            out.setSerializeNulls(true);
-            content.write(out);
-        } catch (IOException e) {
-            throw new IllegalStateException("failed to write JSON to a string", e);
-        }
-        return text.toString();
+        JsonWriter json = new JsonWriter(JsonEscapes.PLAIN).beginObject();
+        json.optional("peerURLs", member.peerUrls()).optional("isLearner", member.learner());
+        return json.endObject().toString();
     }
 }

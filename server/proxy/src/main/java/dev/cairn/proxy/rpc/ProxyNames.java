@@ -5,6 +5,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
@@ -38,12 +40,11 @@ final class ProxyNames {
     }
 
     static ByteString value(ProxyAddress place) {
-        JsonObject meta = new JsonObject();
-        meta.addProperty("name", place.host());
-        JsonObject update = new JsonObject();
-        update.addProperty("Op", ADD);
-        update.addProperty("Addr", place.address());
-        update.addProperty("Metadata", meta.toString());
+        JsonWriter meta = new JsonWriter(JsonEscapes.PLAIN).beginObject();
+        meta.field("name", place.host()).endObject();
+        JsonWriter update = new JsonWriter(JsonEscapes.PLAIN).beginObject();
+        update.field("Op", ADD).field("Addr", place.address());
+        update.field("Metadata", meta.toString()).endObject();
         return ByteString.copyFrom(update.toString(), StandardCharsets.UTF_8);
     }
 

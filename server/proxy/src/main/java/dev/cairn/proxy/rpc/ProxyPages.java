@@ -1,7 +1,8 @@
 package dev.cairn.proxy.rpc;
 
-import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -120,9 +121,10 @@ final class ProxyPages {
     }
 
     private static HttpAnswer health(String path, String error) {
-        JsonObject health = new JsonObject();
-        health.addProperty("health", error.isEmpty() ? "true" : "false");
-        health.addProperty("reason", error);
+        JsonWriter health = new JsonWriter(JsonEscapes.PLAIN).beginObject();
+        health.field("health", Boolean.toString(error.isEmpty()))
+                .field("reason", error)
+                .endObject();
         if (error.isEmpty()) {
             return HttpAnswer.text(200, health.toString());
         }

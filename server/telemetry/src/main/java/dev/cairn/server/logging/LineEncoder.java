@@ -6,6 +6,7 @@ import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import ch.qos.logback.core.encoder.EncoderBase;
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.json.JsonEscapes;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -249,36 +250,6 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
             line.append("null");
             return;
         }
-        line.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c >= 0x20 && c != '"' && c != '\\' && !Character.isSurrogate(c)) {
-                line.append(c);
-            } else if (Character.isHighSurrogate(c)
-                    && i + 1 < text.length()
-                    && Character.isLowSurrogate(text.charAt(i + 1))) {
-                line.append(c).append(text.charAt(++i));
-            } else {
-                escaped(line, c);
-            }
-        }
-        line.append('"');
-    }
-
-    private static void escaped(StringBuilder line, char c) {
-        switch (c) {
-            case '"' -> line.append("\\\"");
-            case '\\' -> line.append("\\\\");
-            case '\n' -> line.append("\\n");
-            case '\r' -> line.append("\\r");
-            case '\t' -> line.append("\\t");
-            default -> {
-                if (Character.isSurrogate(c)) {
-                    line.append("\\ufffd");
-                } else {
-                    line.append("\\u00").append(Character.forDigit(c >> 4, 16)).append(Character.forDigit(c & 15, 16));
-                }
-            }
-        }
+        JsonEscapes.LOG.quote(text, line);
     }
 }

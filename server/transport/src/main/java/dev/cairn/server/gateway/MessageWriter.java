@@ -3,7 +3,7 @@ package dev.cairn.server.gateway;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.util.JsonFormat;
-import dev.cairn.server.http.Json;
+import dev.cairn.json.JsonWriter;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 
@@ -51,8 +51,9 @@ final class MessageWriter {
 
     private static String errorText(Status failure) {
         String text = failure.getDescription();
-        return "{\"code\":" + failure.getCode().value()
-                + (text == null || text.isEmpty() ? "" : ",\"message\":" + Json.quote(text)) + "}";
+        JsonWriter json =
+                new JsonWriter().beginObject().field("code", failure.getCode().value());
+        return json.optional("message", text == null ? "" : text).endObject().toString();
     }
 
     static String json(MessageOrBuilder message) {

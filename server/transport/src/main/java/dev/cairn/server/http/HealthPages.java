@@ -1,5 +1,6 @@
 package dev.cairn.server.http;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.http.HealthSource.Alarm;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -105,14 +106,16 @@ public final class HealthPages {
     private HttpAnswer health(String reason) {
         boolean healthy = reason.isEmpty();
         counter.health(healthy);
+        JsonWriter json = new JsonWriter().beginObject();
+        json.field("health", Boolean.toString(healthy)).field("reason", reason).endObject();
         if (healthy) {
-            return HttpAnswer.text(200, "{\"health\":\"true\",\"reason\":\"\"}");
+            return HttpAnswer.text(200, json.toString());
         }
         LOG.atWarn()
                 .setMessage("serving /health false")
                 .addKeyValue("reason", reason)
                 .log();
-        return HttpAnswer.plain(503, "{\"health\":\"false\",\"reason\":" + Json.quote(reason) + "}\n");
+        return HttpAnswer.plain(503, json + "\n");
     }
 
     private CompletionStage<HttpAnswer> checks(

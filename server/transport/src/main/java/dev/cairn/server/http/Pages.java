@@ -1,5 +1,7 @@
 package dev.cairn.server.http;
 
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,10 +25,10 @@ public final class Pages {
     public static void addVersion(Router router, Supplier<Versions> versions) {
         router.get("/version", request -> {
             Versions now = versions.get();
-            return CompletableFuture.completedFuture(HttpAnswer.json(
-                    200,
-                    "{\"etcdserver\":" + Json.quote(now.server()) + ",\"etcdcluster\":" + Json.quote(now.cluster())
-                            + ",\"storage\":" + Json.quote(now.storage()) + "}"));
+            JsonWriter json = new JsonWriter().beginObject();
+            json.field("etcdserver", now.server()).field("etcdcluster", now.cluster());
+            json.field("storage", now.storage()).endObject();
+            return CompletableFuture.completedFuture(HttpAnswer.json(200, json.toString()));
         });
     }
 
@@ -60,7 +62,7 @@ public final class Pages {
         String divider = "";
         for (Map.Entry<String, String> variable : new java.util.TreeMap<>(variables).entrySet()) {
             json.append(divider)
-                    .append(Json.quote(variable.getKey()))
+                    .append(JsonEscapes.HTML_SAFE.quote(variable.getKey()))
                     .append(": ")
                     .append(variable.getValue());
             divider = ",\n";

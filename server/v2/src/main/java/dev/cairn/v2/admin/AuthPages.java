@@ -1,16 +1,15 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.Json;
 import dev.cairn.server.http.Router;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v2/auth}: users, roles, and the switch for authentication. Thread-safe; never blocks. */
@@ -85,8 +84,13 @@ final class AuthPages {
 
     private CompletionStage<HttpAnswer> enable(HttpRequest request) {
         if (request.method().equals("GET")) {
-            return withCluster(
-                    now(Replies.value(200, "{\"enabled\":" + changes.view().isEnabled() + "}")));
+            return withCluster(now(Replies.value(
+                    200,
+                    new JsonWriter()
+                            .beginObject()
+                            .field("enabled", changes.view().isEnabled())
+                            .endObject()
+                            .toString())));
         }
         return guarded(
                 request,
@@ -103,26 +107,42 @@ final class AuthPages {
                 shown.add(userWithRoles(view, name, held));
             }
         }
-        return Replies.value(
-                200, "{\"users\":" + (shown.isEmpty() ? "null" : "[" + String.join(",", shown) + "]") + "}");
+        JsonWriter json = new JsonWriter().beginObject().name("users");
+        if (shown.isEmpty()) {
+            json.nullValue();
+        } else {
+            array(json, shown);
+        }
+        return Replies.value(200, json.endObject().toString());
     }
 
     private HttpAnswer allRoles() {
         AuthView view = changes.view();
-        return Replies.value(
-                200,
-                view.roles().stream()
-                        .map(name -> roleJson(view, name))
-                        .filter(Objects::nonNull)
-                        .collect(Collectors.joining(",", "{\"roles\":[", "]}")));
+        JsonWriter json = new JsonWriter().beginObject();
+        array(json.name("roles"), rolesJson(view, view.roles()));
+        return Replies.value(200, json.endObject().toString());
     }
 
     private static String userWithRoles(AuthView view, String name, List<String> held) {
-        String roles = held.stream()
-                .map(role -> roleJson(view, role))
+        JsonWriter json = new JsonWriter().beginObject().field("user", name);
+        List<String> roles = rolesJson(view, held);
+        if (!roles.isEmpty()) {
+            array(json.name("roles"), roles);
+        }
+        return json.endObject().toString();
+    }
+
+    private static void array(JsonWriter json, List<String> encoded) {
+        json.beginArray();
+        encoded.forEach(json::raw);
+        json.endArray();
+    }
+
+    private static List<String> rolesJson(AuthView view, List<String> names) {
+        return names.stream()
+                .map(name -> roleJson(view, name))
                 .filter(Objects::nonNull)
-                .collect(Collectors.joining(","));
-        return "{\"user\":" + Json.quote(name) + (roles.isEmpty() ? "" : ",\"roles\":[" + roles + "]") + "}";
+                .toList();
     }
 
     private static @Nullable String roleJson(AuthView view, String name) {

@@ -1,7 +1,7 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.json.JsonTree;
 import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.GoJson;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ final class JsonBody {
      * @throws ConfigException with Go's message when the text is not exactly one JSON object
      */
     static JsonBody parse(String text, String type) throws ConfigException {
-        Object value = GoJson.parse(text);
+        Object value = JsonTree.parse(text, ConfigException::new);
         if (value == null) {
             return new JsonBody(Map.of());
         }
@@ -89,6 +89,6 @@ final class JsonBody {
     }
 
     private static ConfigException mismatch(Object value, String into) {
-        return new ConfigException("json: cannot unmarshal " + GoJson.typeOf(value) + " into " + into);
+        return new ConfigException("json: cannot unmarshal " + JsonTree.typeOf(value) + " into " + into);
     }
 }

@@ -1,12 +1,12 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.Json;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v2/members} and {@code /v2/machines}: lists and changes the members. Thread-safe; never blocks. */
@@ -77,11 +76,9 @@ final class MemberPages {
     private HttpAnswer read(HttpRequest request) {
         switch (Replies.below(MEMBERS, request.path())) {
             case "" -> {
-                return Replies.value(
-                        200,
-                        cluster.view().members().stream()
-                                .map(MemberPages::json)
-                                .collect(Collectors.joining(",", "{\"members\":[", "]}")));
+                JsonWriter json = new JsonWriter().beginObject().name("members").beginArray();
+                cluster.view().members().forEach(member -> json.raw(json(member)));
+                return Replies.value(200, json.endArray().endObject().toString());
             }
             case "leader" -> {
                 Member member = cluster.view().member(leader.getAsLong());
@@ -178,11 +175,10 @@ final class MemberPages {
     }
 
     private static String json(Member member) {
-        return "{\"id\":" + Json.quote(MemberIdentity.hex(member.id())) + ",\"name\":" + Json.quote(member.name())
-                + ",\"peerURLs\":" + texts(member.peerUrls()) + ",\"clientURLs\":" + texts(member.clientUrls()) + "}";
-    }
-
-    private static String texts(List<String> texts) {
-        return texts.stream().map(Json::quote).collect(Collectors.joining(",", "[", "]"));
+        JsonWriter json = new JsonWriter().beginObject();
+        json.field("id", MemberIdentity.hex(member.id())).field("name", member.name());
+        json.name("peerURLs").strings(member.peerUrls());
+        json.name("clientURLs").strings(member.clientUrls());
+        return json.endObject().toString();
     }
 }

@@ -1,11 +1,10 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.http.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,10 +88,8 @@ record PathAccess(@Nullable List<String> read, @Nullable List<String> write) {
     }
 
     String json() {
-        return "{\"kv\":{\"read\":" + json(read) + ",\"write\":" + json(write) + "}}";
-    }
-
-    static String json(@Nullable List<String> texts) {
-        return texts == null ? "null" : texts.stream().map(Json::quote).collect(Collectors.joining(",", "[", "]"));
+        JsonWriter json = new JsonWriter().beginObject().name("kv").beginObject();
+        json.name("read").strings(read).name("write").strings(write);
+        return json.endObject().endObject().toString();
     }
 }

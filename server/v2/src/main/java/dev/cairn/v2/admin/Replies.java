@@ -1,9 +1,9 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -25,7 +25,13 @@ final class Replies {
 
     /** An error response. */
     static HttpAnswer refusal(int status, String message) {
-        return HttpAnswer.json(status, "{\"message\":" + Json.quote(message) + "}");
+        return HttpAnswer.json(
+                status,
+                new JsonWriter()
+                        .beginObject()
+                        .field("message", message)
+                        .endObject()
+                        .toString());
     }
 
     /** An error response for a refused change of users or roles. */

@@ -1,7 +1,7 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.http.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,8 +36,14 @@ record RoleRecord(
     }
 
     String json() {
-        return "{\"role\":" + Json.quote(role) + ",\"permissions\":" + access.json()
-                + (grant == null ? "" : ",\"grant\":" + grant.json())
-                + (revoke == null ? "" : ",\"revoke\":" + revoke.json()) + "}";
+        JsonWriter json = new JsonWriter().beginObject().field("role", role);
+        json.name("permissions").raw(access.json());
+        if (grant != null) {
+            json.name("grant").raw(grant.json());
+        }
+        if (revoke != null) {
+            json.name("revoke").raw(revoke.json());
+        }
+        return json.endObject().toString();
     }
 }

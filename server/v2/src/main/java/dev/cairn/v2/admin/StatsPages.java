@@ -1,9 +1,9 @@
 package dev.cairn.v2.admin;
 
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.Json;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.loop.StatusBoard;
 import dev.cairn.server.membership.Cluster;
@@ -19,7 +19,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** {@code /v2/stats}: statistics of this member, its followers, and the operations on v2 keys. Thread-safe. */
 final class StatsPages {
@@ -71,55 +70,56 @@ final class StatsPages {
         long leader = status.leader();
         // Before the first leader, etcd counts from the start of the member.
         Instant since = status.hasHadLeader() ? clock.instant().minusNanos(now - status.leaderSinceNanos()) : started;
-        AppendTraffic.Flow received = traffic.received(now);
-        AppendTraffic.Flow sent = traffic.sent(now);
-        return "{\"name\":" + Json.quote(name)
-                + ",\"id\":" + hex(cluster.identity().memberId())
-                + ",\"state\":\"" + (leads() ? "StateLeader" : "StateFollower") + "\""
-                + ",\"startTime\":" + time(started)
-                + ",\"leaderInfo\":{\"leader\":" + (leader == 0 ? "\"\"" : hex(leader))
-                + ",\"uptime\":" + Json.quote(GoDuration.format(Duration.between(since, clock.instant())))
-                + ",\"startTime\":" + time(since) + "}"
-                + ",\"recvAppendRequestCnt\":" + received.count() + rates("recv", received)
-                + ",\"sendAppendRequestCnt\":" + sent.count() + rates("send", sent) + "}";
+        JsonWriter json = new JsonWriter().beginObject();
+        json.field("name", name)
+                .field("id", MemberIdentity.hex(cluster.identity().memberId()));
+        json.field("state", leads() ? "StateLeader" : "StateFollower").field("startTime", time(started));
+        json.name("leaderInfo").beginObject();
+        json.field("leader", leader == 0 ? "" : MemberIdentity.hex(leader));
+        json.field("uptime", GoDuration.format(Duration.between(since, clock.instant())));
+        json.field("startTime", time(since)).endObject();
+        flow(json, "recv", traffic.received(now));
+        flow(json, "send", traffic.sent(now));
+        return json.endObject().toString();
     }
 
-    private static String rates(String way, AppendTraffic.Flow flow) {
-        return flow.messagesPerSecond() == 0
-                ? ""
-                : ",\"" + way + "PkgRate\":" + number(flow.messagesPerSecond()) + ",\"" + way + "BandwidthRate\":"
-                        + number(flow.bytesPerSecond());
+    private static void flow(JsonWriter json, String direction, AppendTraffic.Flow flow) {
+        json.field(direction + "AppendRequestCnt", flow.count());
+        if (flow.messagesPerSecond() != 0) {
+            json.name(direction + "PkgRate").raw(number(flow.messagesPerSecond()));
+            json.name(direction + "BandwidthRate").raw(number(flow.bytesPerSecond()));
+        }
     }
 
     private String leader() {
         long self = cluster.identity().memberId();
-        return "{\"leader\":" + hex(self) + ",\"followers\":"
-                + cluster.view().members().stream()
-                        .map(Member::id)
-                        .filter(id -> id != self)
-                        .sorted(Comparator.comparing(MemberIdentity::hex))
-                        .map(id -> hex(id) + ":" + follower(id))
-                        .collect(Collectors.joining(",", "{", "}"))
-                + "}";
+        JsonWriter json = new JsonWriter().beginObject().field("leader", MemberIdentity.hex(self));
+        json.name("followers").beginObject();
+        cluster.view().members().stream()
+                .map(Member::id)
+                .filter(id -> id != self)
+                .sorted(Comparator.comparing(MemberIdentity::hex))
+                .forEach(id -> follower(json, id));
+        return json.endObject().endObject().toString();
     }
 
-    private String follower(long id) {
+    private void follower(JsonWriter json, long id) {
         AppendTraffic.Latency latency = traffic.latency(id);
-        return "{\"latency\":{\"current\":" + number(latency.current())
-                + ",\"average\":" + number(latency.average())
-                + ",\"standardDeviation\":" + number(latency.standardDeviation())
-                + ",\"minimum\":" + number(latency.samples() == 0 ? NO_MINIMUM : latency.minimum())
-                + ",\"maximum\":" + number(latency.maximum())
-                + "},\"counts\":{\"fail\":" + latency.failures() + ",\"success\":" + latency.samples() + "}}";
-    }
-
-    private static String hex(long id) {
-        return Json.quote(MemberIdentity.hex(id));
+        json.name(MemberIdentity.hex(id)).beginObject();
+        json.name("latency").beginObject();
+        json.name("current").raw(number(latency.current()));
+        json.name("average").raw(number(latency.average()));
+        json.name("standardDeviation").raw(number(latency.standardDeviation()));
+        json.name("minimum").raw(number(latency.samples() == 0 ? NO_MINIMUM : latency.minimum()));
+        json.name("maximum").raw(number(latency.maximum())).endObject();
+        json.name("counts").beginObject();
+        json.field("fail", latency.failures()).field("success", latency.samples());
+        json.endObject().endObject();
     }
 
     private String time(Instant moment) {
-        return Json.quote(DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(
-                moment.atZone(zone()).toOffsetDateTime()));
+        return DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(
+                moment.atZone(zone()).toOffsetDateTime());
     }
 
     private ZoneId zone() {

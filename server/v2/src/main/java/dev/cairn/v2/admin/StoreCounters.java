@@ -1,5 +1,6 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.v2.KeyRequest.Intent;
 import dev.cairn.v2.http.KeyOperations;
 import java.util.List;
@@ -45,15 +46,14 @@ public final class StoreCounters implements KeyOperations {
     }
 
     String json() {
-        StringBuilder json = new StringBuilder("{");
+        JsonWriter json = new JsonWriter().beginObject();
         for (Intent intent : ORDER) {
-            field(json, field(intent) + "Success", succeeded[intent.ordinal()].sum());
-            field(json, field(intent) + "Fail", failed[intent.ordinal()].sum());
+            json.field(field(intent) + "Success", succeeded[intent.ordinal()].sum());
+            json.field(field(intent) + "Fail", failed[intent.ordinal()].sum());
         }
-        field(json, "expireCount", expiredLeases.getAsLong());
-        field(json, "watchers", watchers.getAsLong());
-        json.setCharAt(json.length() - 1, '}');
-        return json.toString();
+        json.field("expireCount", expiredLeases.getAsLong());
+        json.field("watchers", watchers.getAsLong());
+        return json.endObject().toString();
     }
 
     /** The prefix of the names of the intent's two counters. */
@@ -67,9 +67,5 @@ public final class StoreCounters implements KeyOperations {
             case COMPARE_AND_SWAP -> "compareAndSwap";
             case COMPARE_AND_DELETE -> "compareAndDelete";
         };
-    }
-
-    private static void field(StringBuilder json, String name, long value) {
-        json.append('"').append(name).append("\":").append(value).append(',');
     }
 }

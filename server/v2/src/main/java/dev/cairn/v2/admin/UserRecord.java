@@ -1,7 +1,7 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.json.JsonWriter;
 import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.http.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +37,9 @@ record UserRecord(String user, String password, @Nullable List<String> roles, Li
 
     /** Without the password. */
     String json() {
-        return "{\"user\":" + Json.quote(user) + ",\"roles\":" + PathAccess.json(roles)
-                + (grant.isEmpty() ? "" : ",\"grant\":" + PathAccess.json(grant))
-                + (revoke.isEmpty() ? "" : ",\"revoke\":" + PathAccess.json(revoke)) + "}";
+        JsonWriter json = new JsonWriter().beginObject().field("user", user);
+        json.name("roles").strings(roles).optional("grant", grant).optional("revoke", revoke);
+        return json.endObject().toString();
     }
 
     /** Without the password. */

@@ -1,14 +1,20 @@
-package dev.cairn.server.config;
+package dev.cairn.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The error messages were observed on {@code json.Unmarshal} of Go 1.26. */
-class GoJsonTest {
+class JsonTreeTest {
+    private static @Nullable Object parse(String json) throws IOException {
+        return JsonTree.parse(json, IOException::new);
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -22,21 +28,19 @@ class GoJsonTest {
                 "1x|invalid character 'x' after top-level value",
             })
     void shouldReportACutOffTextLikeGo(String json, String message) {
-        assertThatThrownBy(() -> GoJson.parse(json))
-                .isInstanceOf(ConfigException.class)
-                .hasMessage(message);
+        assertThatThrownBy(() -> parse(json)).isInstanceOf(IOException.class).hasMessage(message);
     }
 
     @Test
-    void shouldAcceptUnpairedSurrogates() throws ConfigException {
-        assertThat(GoJson.parse("\"\\ud800 \\ud83d\\ude00\"")).isEqualTo("\ud800 \ud83d\ude00");
+    void shouldAcceptUnpairedSurrogates() throws IOException {
+        assertThat(parse("\"\\ud800 \\ud83d\\ude00\"")).isEqualTo("\ud800 \ud83d\ude00");
     }
 
     @Test
-    void shouldLimitTheDepth() throws ConfigException {
-        assertThat(GoJson.parse("[".repeat(100) + "1" + "]".repeat(100))).isNotNull();
-        assertThatThrownBy(() -> GoJson.parse("[".repeat(101) + "]".repeat(101)))
-                .isInstanceOf(ConfigException.class)
+    void shouldLimitTheDepth() throws IOException {
+        assertThat(parse("[".repeat(100) + "1" + "]".repeat(100))).isNotNull();
+        assertThatThrownBy(() -> parse("[".repeat(101) + "]".repeat(101)))
+                .isInstanceOf(IOException.class)
                 .hasMessage("exceeded max depth");
     }
 }
