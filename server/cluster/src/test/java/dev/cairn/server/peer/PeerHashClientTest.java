@@ -138,7 +138,7 @@ class PeerHashClientTest {
     }
 
     private String serve(HttpHandler handler) throws Exception {
-        HttpListeners port = HttpListeners.on(loops);
+        HttpListeners port = HttpListeners.on(loops, false);
         ports.add(port);
         InetSocketAddress address = (InetSocketAddress)
                 port.bind(new EtcdUrl("http", "127.0.0.1", 0, "http://127.0.0.1:0"), handler, 1 << 20);

@@ -1,6 +1,7 @@
 package dev.cairn.server.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.Outcome;
@@ -42,13 +43,12 @@ class PeerPortTest {
     }
 
     private PeerPort bind(String state) throws IOException {
-        ServerConfig config = ((Outcome.Start) CommandLine.read(
-                        List.of(
-                                "--data-dir=" + directory,
-                                "--listen-peer-urls=http://127.0.0.1:0",
-                                "--initial-cluster-state=" + state),
-                        Map.of()))
-                .config();
+        return bind(0, "--initial-cluster-state=" + state);
+    }
+
+    private PeerPort bind(int port, String flag) throws IOException {
+        List<String> flags = List.of("--data-dir=" + directory, "--listen-peer-urls=http://127.0.0.1:" + port, flag);
+        ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
         return PeerPort.bind(
                 config,
                 loops,
@@ -106,6 +106,20 @@ class PeerPortTest {
             } finally {
                 port.stop(Duration.ZERO);
             }
+        }
+    }
+
+    @Test
+    void shouldShareItsPortOnlyWithSocketReusePort() throws IOException {
+        PeerPort first = bind(0, "--socket-reuse-port");
+        try {
+            int port = ((InetSocketAddress) first.addresses().get(0)).getPort();
+            assertThatThrownBy(() -> bind(port, "--socket-reuse-address")).hasMessageContaining("already in use");
+            PeerPort second = bind(port, "--socket-reuse-port");
+            second.stop(Duration.ZERO);
+            assertThat(second.addresses()).isEqualTo(first.addresses());
+        } finally {
+            first.stop(Duration.ZERO);
         }
     }
 }

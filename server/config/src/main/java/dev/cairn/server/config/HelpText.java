@@ -62,13 +62,8 @@ final class HelpText {
                 appendGate(text, gate.gateName(), gate.stage(), gate.onByDefault());
             }
         }
-        switch (option.effect) {
-            case EFFECTIVE -> {}
-            case NOT_YET ->
-                text.append("    (No effect yet: ").append(option.reason).append(".)\n");
-            case MEANINGLESS ->
-                text.append("    (No effect: ").append(option.reason).append(".)\n");
-            case REFUSED -> text.append("    (Refused: ").append(option.reason).append(".)\n");
+        if (!option.hasEffect()) {
+            text.append("    (No effect: ").append(option.reason).append(".)\n");
         }
     }
 

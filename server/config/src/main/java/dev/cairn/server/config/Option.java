@@ -48,17 +48,6 @@ final class Option<T> {
         }
     }
 
-    /** What the server does with the option. If it is not {@link #EFFECTIVE}, giving it is logged or refused. */
-    enum Effect {
-        EFFECTIVE,
-        /** Accepted. The log says that the option has no effect yet. */
-        NOT_YET,
-        /** Accepted. The log says that the option cannot have an effect, because Cairn's engine has no such part. */
-        MEANINGLESS,
-        /** The start is refused, because ignoring the option would do something else than the operator wants. */
-        REFUSED
-    }
-
     /** The headings of the help text. */
     enum Section {
         MEMBER("Member:"),
@@ -94,7 +83,7 @@ final class Option<T> {
     @Nullable
     String fileKey;
 
-    Effect effect = Effect.EFFECTIVE;
+    /** Why the option has no effect; empty if it has one. */
     String reason = "";
 
     @SuppressWarnings("unchecked") // The factory methods of Options pair each kind with its type.
@@ -122,22 +111,14 @@ final class Option<T> {
         return this;
     }
 
-    Option<T> notYet(String why) {
-        effect = Effect.NOT_YET;
+    /** The option is accepted. The help text and the log say that it has no effect, and why. */
+    Option<T> withoutEffect(String why) {
         reason = why;
         return this;
     }
 
-    Option<T> meaningless(String why) {
-        effect = Effect.MEANINGLESS;
-        reason = why;
-        return this;
-    }
-
-    Option<T> refused(String why) {
-        effect = Effect.REFUSED;
-        reason = why;
-        return this;
+    boolean hasEffect() {
+        return reason.isEmpty();
     }
 
     T defaultValue() {

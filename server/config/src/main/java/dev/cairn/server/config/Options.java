@@ -68,7 +68,7 @@ final class Options {
             "max-wals", "5", Section.MEMBER, "Maximum number of write-ahead log files to retain (0 is unlimited).");
     static final Option<Boolean> MEMORY_MLOCK = bool(
                     "memory-mlock", "false", Section.MEMBER, "Lock the database in memory.")
-            .meaningless("the store leaves memory to the page cache");
+            .withoutEffect("the store leaves memory to the page cache");
     static final Option<Long> QUOTA_BACKEND_BYTES = signed(
             "quota-backend-bytes",
             "0",
@@ -79,7 +79,7 @@ final class Options {
                     "",
                     Section.MEMBER,
                     "Type of the freelist of a bbolt database: array or map.")
-            .meaningless("the store is not bbolt");
+            .withoutEffect("the store is not bbolt");
     static final Option<Duration> BACKEND_BATCH_INTERVAL = duration(
             "backend-batch-interval",
             "0s",
@@ -116,6 +116,7 @@ final class Options {
             .key("socket-options.reuse-port");
     static final Option<Boolean> SOCKET_REUSE_ADDRESS = bool(
                     "socket-reuse-address", "false", Section.MEMBER, "Set SO_REUSEADDR on the listeners.")
+            .withoutEffect("listeners always have this socket option on Linux and macOS, as in etcd")
             .key("socket-options.reuse-address");
     static final Option<Boolean> ENABLE_GRPC_GATEWAY =
             bool("enable-grpc-gateway", "true", Section.MEMBER, "Serve the JSON gateway under /v3/.");
@@ -279,11 +280,11 @@ final class Options {
                     Section.SECURITY,
                     "Certificate file for connections of the server to itself (empty means --cert-file).")
             .key("client-transport-security.client-cert-file")
-            .meaningless("the server does not connect to itself");
+            .withoutEffect("the server does not connect to itself");
     static final Option<String> CLIENT_KEY_FILE = string(
                     "client-key-file", "", Section.SECURITY, "Key file of --client-cert-file.")
             .key("client-transport-security.client-key-file")
-            .meaningless("the server does not connect to itself");
+            .withoutEffect("the server does not connect to itself");
     static final Option<String> CLIENT_CRL_FILE = string(
                     "client-crl-file", "", Section.SECURITY, "Certificate revocation list for client certificates.")
             .key(null);

@@ -186,10 +186,6 @@ public final class ServerConfig {
         return values.get(Options.SOCKET_REUSE_PORT);
     }
 
-    public boolean socketReuseAddress() {
-        return values.get(Options.SOCKET_REUSE_ADDRESS);
-    }
-
     public boolean enableGrpcGateway() {
         return values.get(Options.ENABLE_GRPC_GATEWAY);
     }

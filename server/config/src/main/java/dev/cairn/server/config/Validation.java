@@ -429,8 +429,8 @@ final class Validation {
         }
     }
 
-    /** Reports options that have no effect, and refuses those that must not be ignored. */
-    private static void effects(Values values, List<Notice> notices) throws ConfigException {
+    /** Reports options that have no effect. */
+    private static void effects(Values values, List<Notice> notices) {
         for (FeatureGate gate : FeatureGate.values()) {
             if (values.get(Options.FEATURE_GATES).containsKey(gate.gateName()) && !gate.hasEffect()) {
                 notices.add(Notice.warn("feature gate is accepted, but has no effect", "gate", gate.gateName()));
@@ -440,12 +440,8 @@ final class Validation {
             if (!values.isGiven(option) || values.get(option).equals(option.defaultValue())) {
                 continue;
             }
-            switch (option.effect) {
-                case EFFECTIVE -> {}
-                case REFUSED -> throw new ConfigException("--" + option.name + " cannot be used: " + option.reason);
-                case NOT_YET, MEANINGLESS ->
-                    notices.add(Notice.warn(
-                            "option is accepted, but has no effect", "option", option.name, "reason", option.reason));
+            if (!option.hasEffect()) {
+                notices.add(noEffect(option, option.reason));
             }
             if (option.kind == Option.Kind.IGNORED) {
                 notices.add(Notice.warn(

@@ -133,7 +133,7 @@ class OptionFormsTest {
                 .filter(notice -> notice.message().equals("option is accepted, but has no effect")
                         && notice.fields().contains(new Notice.Field("option", row.option.name)))
                 .toList();
-        assertThat(silent).hasSize(row.option.effect == Option.Effect.EFFECTIVE ? 0 : 1);
+        assertThat(silent).hasSize(row.option.hasEffect() ? 0 : 1);
     }
 
     @Test

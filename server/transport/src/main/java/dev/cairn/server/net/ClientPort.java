@@ -12,11 +12,8 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioChannelOption;
 import java.io.IOException;
 import java.net.SocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +79,7 @@ public final class ClientPort {
         this.config = config;
         this.loops = loops;
         this.firstBytesLimit = firstBytesLimit;
-        this.http = new HttpListeners(gate, loops, firstBytesLimit);
+        this.http = new HttpListeners(gate, loops, firstBytesLimit, config.socketReusePort());
     }
 
     /**
@@ -210,8 +207,9 @@ public final class ClientPort {
                 return content.get().tracer().newServerStreamTracer(method, headers);
             }
         };
+        Map<ChannelOption<?>, Object> options = ListeningSocket.options(url, loops, config.socketReusePort());
         GrpcListener listener = STOCK
-                ? GrpcJavaListener.bind(url, loops, beginning, settings, methods, tracers, options(url))
+                ? GrpcJavaListener.bind(url, loops, beginning, settings, methods, tracers, options)
                 : NativeGrpcListener.bind(
                         url,
                         loops,
@@ -219,7 +217,7 @@ public final class ClientPort {
                         settings,
                         methods,
                         tracers,
-                        options(url),
+                        options,
                         http == null || !secure ? null : new Http2RequestHandler(http, bodyBytesMax));
         servers.add(listener);
         urls.forEach(each -> bound(each, listener.address()));
@@ -232,18 +230,6 @@ public final class ClientPort {
         }
         // grpc-java's transport serves no pages over HTTP/2.
         return STOCK ? List.of(HTTP1, HTTP2) : List.of(HTTP2, HTTP1);
-    }
-
-    /** Additional options of the listening socket. */
-    private Map<ChannelOption<?>, Object> options(EtcdUrl url) {
-        if (url.unixSocket() || !config.socketReusePort()) {
-            return Map.of();
-        }
-        return Map.of(
-                loops.epoll()
-                        ? EpollChannelOption.SO_REUSEPORT
-                        : NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT),
-                true);
     }
 
     /** Returns the function that adds TLS before a connection's first handler; null for a listener without TLS. */

@@ -7,6 +7,7 @@ import dev.cairn.server.tls.CertificateAddress;
 import dev.cairn.server.tls.ServerTls;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.group.ChannelGroup;
 import io.grpc.netty.shaded.io.netty.channel.group.DefaultChannelGroup;
 import io.grpc.netty.shaded.io.netty.util.concurrent.GlobalEventExecutor;
@@ -56,19 +57,25 @@ public final class HttpListeners {
     private final ServingGate gate;
     private final EventLoops loops;
     private final Duration firstBytesLimit;
+    private final boolean reusePort;
     private final List<Channel> listeners = new ArrayList<>();
     private final List<Path> socketFiles = new ArrayList<>();
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-    HttpListeners(ServingGate gate, EventLoops loops, Duration firstBytesLimit) {
+    HttpListeners(ServingGate gate, EventLoops loops, Duration firstBytesLimit, boolean reusePort) {
         this.gate = gate;
         this.loops = loops;
         this.firstBytesLimit = firstBytesLimit;
+        this.reusePort = reusePort;
     }
 
-    /** Returns listeners that serve after a call of {@link #serve}. */
-    public static HttpListeners on(EventLoops loops) {
-        return new HttpListeners(new ServingGate(), loops, FIRST_BYTES_LIMIT);
+    /**
+     * Returns listeners that serve after a call of {@link #serve}.
+     *
+     * @param reusePort whether to set SO_REUSEPORT
+     */
+    public static HttpListeners on(EventLoops loops, boolean reusePort) {
+        return new HttpListeners(new ServingGate(), loops, FIRST_BYTES_LIMIT, reusePort);
     }
 
     /** Binds one address without TLS. See the other {@code bind}. */
@@ -136,7 +143,8 @@ public final class HttpListeners {
             Supplier<@Nullable ChannelHandler> inParts,
             FirstBytesHandler.@Nullable EarlyQuestion early)
             throws IOException {
-        Channel listener = ListeningSocket.open(url, use, loops, Map.of(), channel -> {
+        Map<ChannelOption<?>, Object> options = ListeningSocket.options(url, loops, reusePort);
+        Channel listener = ListeningSocket.open(url, use, loops, options, channel -> {
             connections.add(channel);
             ChannelHandler first = new FirstBytesHandler(
                     gate,

@@ -6,8 +6,11 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioChannelOption;
 import java.io.IOException;
 import java.net.SocketAddress;
+import java.net.StandardSocketOptions;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -17,6 +20,21 @@ final class ListeningSocket {
     static final int BACKLOG = 4096;
 
     private ListeningSocket() {}
+
+    /**
+     * The options of a listening socket that follow from the flags. The runtime and Netty always set SO_REUSEADDR,
+     * except on Windows, where it has another meaning.
+     */
+    static Map<ChannelOption<?>, Object> options(EtcdUrl url, EventLoops loops, boolean reusePort) {
+        if (url.unixSocket() || !reusePort) {
+            return Map.of();
+        }
+        return Map.of(
+                loops.epoll()
+                        ? EpollChannelOption.SO_REUSEPORT
+                        : NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT),
+                true);
+    }
 
     /**
      * Binds the address.

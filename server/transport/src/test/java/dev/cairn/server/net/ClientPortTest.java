@@ -211,6 +211,43 @@ class ClientPortTest {
     }
 
     @Test
+    void shouldShareEveryKindOfListenerWithSocketReusePort() throws IOException {
+        ClientPort first = bind(
+                anyPort(
+                        "--socket-reuse-port",
+                        "--listen-client-http-urls=http://localhost:0",
+                        "--listen-metrics-urls=http://127.0.0.1:0"),
+                LONG);
+        ClientPort second = bind(
+                anyPort(
+                        "--socket-reuse-port",
+                        "--listen-client-urls=http://127.0.0.1:" + port(first, 0),
+                        "--listen-client-http-urls=http://localhost:" + port(first, 1),
+                        "--listen-metrics-urls=http://127.0.0.1:" + port(first, 2)),
+                LONG);
+        assertThat(second.addresses()).hasSize(3).isEqualTo(first.addresses());
+    }
+
+    /**
+     * The server closes the connection first, which leaves its port in the state TIME_WAIT. The port is from
+     * {@link Ports}, so that nobody takes it in between.
+     */
+    @Test
+    void shouldBindAgainAtOnceWithoutSocketReuseAddress() throws IOException {
+        int port = Ports.next();
+        ServerConfig config = anyPort("--listen-client-urls=http://127.0.0.1:" + port);
+        ClientPort first = serve(config, LONG);
+        try (Socket socket = new Socket("127.0.0.1", port)) {
+            String request = "GET /hello HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
+                    .endsWith("hello");
+        }
+        first.stop(Duration.ZERO);
+        assertThat(port(bind(config, LONG), 0)).isEqualTo(port);
+    }
+
+    @Test
     void shouldSpeakGrpcAndHttpOnOnePort() throws IOException {
         int port = port(serve(anyPort(), LONG), 0);
         ManagedChannel channel = channel(port);

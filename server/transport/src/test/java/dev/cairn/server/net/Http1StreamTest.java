@@ -27,7 +27,7 @@ class Http1StreamTest {
     private static final int PART_BYTES = 64 << 10;
 
     private final EventLoops loops = EventLoops.open();
-    private final HttpListeners listeners = HttpListeners.on(loops);
+    private final HttpListeners listeners = HttpListeners.on(loops, false);
     private final CountDownLatch paused = new CountDownLatch(1);
     private final CompletableFuture<Boolean> lost = new CompletableFuture<>();
     private volatile long written;
