@@ -151,6 +151,6 @@ final class DialTls {
 
     private TrustManager[] trust(List<TlsFile> files) throws TlsException {
         TlsFile bundle = authorities == null ? null : files.get(files.size() - 1);
-        return new TrustManager[] {new DialTrust(Authorities.of(bundle), allowed, () -> expectedName)};
+        return new TrustManager[] {CertificateVerifier.ofServers(Authorities.of(bundle), allowed, () -> expectedName)};
     }
 }

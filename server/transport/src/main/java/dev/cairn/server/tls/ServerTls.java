@@ -130,8 +130,8 @@ public final class ServerTls {
         if (settings.clientCertificates()) {
             TlsFile crl = find(files, settings.crl());
             trust = new TrustManager[] {
-                ClientTrust.of(
-                        find(files, settings.trustedCa()),
+                CertificateVerifier.ofClients(
+                        Authorities.of(find(files, settings.trustedCa())),
                         crl == null ? Revocations.none() : Revocations.in(crl),
                         new AllowedNames(settings.hostNames(), settings.commonNames()))
             };

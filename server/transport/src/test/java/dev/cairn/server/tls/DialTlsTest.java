@@ -65,7 +65,7 @@ class DialTlsTest {
     @Test
     void shouldNotTakeTheCommonNameForAHost() throws Exception {
         TlsFile bundle = TlsFile.read("ca", directory.resolve("ca.pem"));
-        DialTrust trust = new DialTrust(Authorities.of(bundle), AllowedNames.ANY, () -> null);
+        CertificateVerifier trust = CertificateVerifier.ofServers(Authorities.of(bundle), AllowedNames.ANY, () -> null);
         SSLEngine engine = SSLContext.getDefault().createSSLEngine("server", 1);
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
