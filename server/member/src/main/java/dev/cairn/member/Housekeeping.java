@@ -8,8 +8,8 @@ import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.StartException;
 import dev.cairn.server.apply.NoSpaceAlarmRelease;
-import dev.cairn.server.compact.PeriodicCompaction;
-import dev.cairn.server.compact.RevisionCompaction;
+import dev.cairn.server.compact.AutoCompaction;
+import dev.cairn.server.compact.CompactionSchedule;
 import dev.cairn.server.config.FeatureGate;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.corruption.CorruptionCheck;
@@ -131,15 +131,25 @@ public final class Housekeeping implements AutoCloseable {
             case PERIODIC -> {
                 Duration period = config.autoCompactionPeriod();
                 if (!period.isZero() && !period.isNegative()) {
-                    duties.add(
-                            new PeriodicCompaction(period, store::currentRevision, leading, proposer, wake, nowNanos));
+                    duties.add(new AutoCompaction(
+                            CompactionSchedule.periodic(period),
+                            store::currentRevision,
+                            leading,
+                            proposer,
+                            wake,
+                            nowNanos));
                 }
             }
             case REVISION -> {
                 long retention = config.autoCompactionRevisions();
                 if (retention > 0) {
-                    duties.add(new RevisionCompaction(
-                            retention, store::currentRevision, leading, proposer, wake, nowNanos));
+                    duties.add(new AutoCompaction(
+                            CompactionSchedule.revisions(retention),
+                            store::currentRevision,
+                            leading,
+                            proposer,
+                            wake,
+                            nowNanos));
                 }
             }
         }

@@ -99,9 +99,20 @@ class CompactionScheduleTest {
         long[] revision = {1};
         boolean[] leading = {true};
         Duty duty = row.mode.equals("periodic")
-                ? new PeriodicCompaction(
-                        Duration.ofNanos(row.retention), () -> revision[0], () -> leading[0], log, () -> {}, START)
-                : new RevisionCompaction(row.retention, () -> revision[0], () -> leading[0], log, () -> {}, START);
+                ? new AutoCompaction(
+                        CompactionSchedule.periodic(Duration.ofNanos(row.retention)),
+                        () -> revision[0],
+                        () -> leading[0],
+                        log,
+                        () -> {},
+                        START)
+                : new AutoCompaction(
+                        CompactionSchedule.revisions(row.retention),
+                        () -> revision[0],
+                        () -> leading[0],
+                        log,
+                        () -> {},
+                        START);
         long random = row.seed;
         for (int step = 1; step <= row.steps; step++) {
             random = random * 1103515245L + 12345 & 0x7fffffff;
@@ -125,8 +136,8 @@ class CompactionScheduleTest {
         List<Completion<MessageLite>> waiting = new ArrayList<>();
         Proposer log = (request, completion) -> waiting.add(completion);
         int[] woken = {0};
-        PeriodicCompaction duty =
-                new PeriodicCompaction(Duration.ofSeconds(10), () -> 5, () -> true, log, () -> woken[0]++, 0);
+        AutoCompaction duty = new AutoCompaction(
+                CompactionSchedule.periodic(Duration.ofSeconds(10)), () -> 5, () -> true, log, () -> woken[0]++, 0);
         long second = Duration.ofSeconds(1).toNanos();
         for (int i = 1; i <= 10; i++) {
             duty.doWork(i * second);
@@ -144,10 +155,17 @@ class CompactionScheduleTest {
     void shouldRejectInvalidRetention() {
         assertThrows(
                 IllegalArgumentException.class,
-                () -> new PeriodicCompaction(Duration.ofNanos(9), () -> 1, () -> true, new Log(NONE), () -> {}, 0));
+                () -> new AutoCompaction(
+                        CompactionSchedule.periodic(Duration.ofNanos(9)),
+                        () -> 1,
+                        () -> true,
+                        new Log(NONE),
+                        () -> {},
+                        0));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> new RevisionCompaction(0, () -> 1, () -> true, new Log(NONE), () -> {}, 0));
+                () -> new AutoCompaction(
+                        CompactionSchedule.revisions(0), () -> 1, () -> true, new Log(NONE), () -> {}, 0));
     }
 
     private static final Row NONE = new Row("", 0, 0, 0, 0, 0, 0, 0, "");
