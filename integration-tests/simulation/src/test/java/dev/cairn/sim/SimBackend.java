@@ -1,16 +1,13 @@
 package dev.cairn.sim;
 
 import dev.cairn.mvcc.backend.Backend;
-import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.Cursor;
+import dev.cairn.mvcc.backend.ForwardingBackend;
 import dev.cairn.mvcc.backend.MemoryBackend;
-import dev.cairn.mvcc.backend.ReadTxn;
-import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.virtual.PowerCutDisk;
 import java.nio.ByteBuffer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,10 +22,12 @@ public final class SimBackend {
         return tables -> new Machine(memory.open(tables), disk);
     }
 
-    private record Machine(Backend backend, PowerCutDisk disk) implements Backend {
-        @Override
-        public ReadTxn read() {
-            return backend.read();
+    private static final class Machine extends ForwardingBackend {
+        private final PowerCutDisk disk;
+
+        Machine(Backend backend, PowerCutDisk disk) {
+            super(backend);
+            this.disk = disk;
         }
 
         @Override
@@ -37,36 +36,11 @@ public final class SimBackend {
         }
 
         @Override
-        public long sizeInUse() {
-            return backend.sizeInUse();
-        }
-
-        @Override
-        public long sizeOnDisk() {
-            return backend.sizeOnDisk();
-        }
-
-        @Override
-        public BackendStats stats() {
-            return backend.stats();
-        }
-
-        @Override
-        public Retired defragment(LongConsumer pace) {
-            return backend.defragment(pace);
-        }
-
-        @Override
         public void replaceStoreOf(Backend other) {
             disk.beforeOperation();
-            backend.replaceStoreOf(((Machine) other).backend);
+            super.replaceStoreOf(other);
             disk.exchanged();
             disk.beforeOperation();
-        }
-
-        @Override
-        public void close() {
-            backend.close();
         }
     }
 

@@ -3,17 +3,15 @@ package dev.cairn.mvcc.format;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
-import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.Cursor;
+import dev.cairn.mvcc.backend.ForwardingBackend;
 import dev.cairn.mvcc.backend.ReadTxn;
-import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -52,11 +50,10 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Failure.</b> Damage, and reads that the storage refuses, are reported to {@link StoreFailure} before the
  * exception is thrown.
  */
-public final class ChecksummedBackend implements Backend {
+public final class ChecksummedBackend extends ForwardingBackend {
     static final int CHECKSUM_BYTES = Integer.BYTES;
     private static final ByteBuffer NO_RECORD = ByteBuffer.allocate(0);
 
-    private final Backend backend;
     private final StoreFailure failure;
     private final int[] tableSums;
     private final boolean verifiesAbsence;
@@ -74,8 +71,8 @@ public final class ChecksummedBackend implements Backend {
     }
 
     private ChecksummedBackend(Backend backend, int[] tableSums, StoreFailure failure, boolean verifiesAbsence) {
+        super(backend);
         this.verifiesAbsence = verifiesAbsence;
-        this.backend = backend;
         this.tableSums = tableSums;
         this.failure = failure;
     }
@@ -100,47 +97,12 @@ public final class ChecksummedBackend implements Backend {
         return new ChecksummedWrite(backend.write());
     }
 
-    @Override
-    public long sizeInUse() {
-        return backend.sizeInUse();
-    }
-
-    @Override
-    public long sizeOnDisk() {
-        return backend.sizeOnDisk();
-    }
-
-    @Override
-    public long freeDiskBytes() {
-        return backend.freeDiskBytes();
-    }
-
-    @Override
-    public BackendStats stats() {
-        return backend.stats();
-    }
-
-    @Override
-    public Retired defragment(LongConsumer pace) {
-        return backend.defragment(pace);
-    }
-
-    @Override
-    public void replaceStoreOf(Backend other) {
-        backend.replaceStoreOf(((ChecksummedBackend) other).backend);
-    }
-
     /**
      * The same backend, reporting failures to another {@link StoreFailure}. Only one of the two may be used from now
      * on.
      */
     public ChecksummedBackend reportingTo(StoreFailure other) {
         return new ChecksummedBackend(backend, tableSums, other, true);
-    }
-
-    @Override
-    public void close() {
-        backend.close();
     }
 
     private int checksum(CRC32C crc, TableRef table, int keyBytes) {

@@ -2,10 +2,9 @@ package dev.cairn.mvcc.index;
 
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.Backend;
-import dev.cairn.mvcc.backend.BackendStats;
 import dev.cairn.mvcc.backend.Cursor;
+import dev.cairn.mvcc.backend.ForwardingBackend;
 import dev.cairn.mvcc.backend.ReadTxn;
-import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.format.KeyState;
@@ -16,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Keys in chunks</b> (see {@link KeyTable}) are written at once, since their entries in different tables refer to
  * each other.
  */
-public final class BufferedIndex implements Backend {
+public final class BufferedIndex extends ForwardingBackend {
     /** A closed generation is written this many times as fast as the next one grows. */
     private static final int WRITTEN_PER_ADDED = 2;
 
@@ -65,7 +63,6 @@ public final class BufferedIndex implements Backend {
      */
     private static final int REVISION_BYTES_FACTOR = 8;
 
-    private final Backend backend;
     private final long generationBytes;
 
     /** The state after the last commit. Written by the thread of the write transaction. */
@@ -173,7 +170,7 @@ public final class BufferedIndex implements Backend {
     private @Nullable Generation retired;
 
     private BufferedIndex(Backend backend, long bytes) {
-        this.backend = backend;
+        super(backend);
         this.generationBytes = bytes / 2;
         this.committed = State.of(0, 0, new Generation(generationBytes), null);
     }
@@ -323,41 +320,6 @@ public final class BufferedIndex implements Backend {
             txn.close();
             throw e;
         }
-    }
-
-    @Override
-    public long sizeInUse() {
-        return backend.sizeInUse();
-    }
-
-    @Override
-    public long sizeOnDisk() {
-        return backend.sizeOnDisk();
-    }
-
-    @Override
-    public long freeDiskBytes() {
-        return backend.freeDiskBytes();
-    }
-
-    @Override
-    public BackendStats stats() {
-        return backend.stats();
-    }
-
-    @Override
-    public Retired defragment(LongConsumer pace) {
-        return backend.defragment(pace);
-    }
-
-    @Override
-    public void replaceStoreOf(Backend other) {
-        backend.replaceStoreOf(((BufferedIndex) other).backend);
-    }
-
-    @Override
-    public void close() {
-        backend.close();
     }
 
     private static class Read<T extends ReadTxn> implements ReadTxn {

@@ -9,6 +9,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
+import dev.cairn.mvcc.backend.ForwardingBackend;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.format.DictionaryTable;
 import dev.cairn.mvcc.format.EtcdRevision;
@@ -25,8 +26,6 @@ import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.io.IOException;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -282,11 +281,19 @@ class CompressedStoreTest {
     }
 
     private static Backend onDisk(Backend backend, AtomicBoolean full) {
-        InvocationHandler disk = (proxy, method, arguments) -> switch (full.get() ? method.getName() : "") {
-            case "write" -> throw new BackendException("no space left on device", null);
-            case "freeDiskBytes" -> 0L;
-            default -> method.invoke(backend, arguments);
+        return new ForwardingBackend(backend) {
+            @Override
+            public WriteTxn write() {
+                if (full.get()) {
+                    throw new BackendException("no space left on device", null);
+                }
+                return super.write();
+            }
+
+            @Override
+            public long freeDiskBytes() {
+                return full.get() ? 0 : super.freeDiskBytes();
+            }
         };
-        return (Backend) Proxy.newProxyInstance(Backend.class.getClassLoader(), new Class<?>[] {Backend.class}, disk);
     }
 }
