@@ -15,7 +15,7 @@ public record Revision(long main, long sub) implements Comparable<Revision> {
     }
 
     /** Whether this revision can directly follow the other one in a history without gaps. */
-    public boolean follows(Revision other) {
+    public boolean isSuccessorOf(Revision other) {
         return main == other.main ? sub == other.sub + 1 : main == other.main + 1 && sub == 0;
     }
 

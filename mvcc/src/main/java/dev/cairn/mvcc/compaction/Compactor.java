@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * the size of the store. Reads and writes at revisions of C and above never need what is removed: see {@link ReadView}
  * and {@code WriteScope}.
  *
- * <p><b>Holds.</b> While a reader such as a {@code StoreImage} holds revisions ({@link CompactionPins}), nothing from
+ * <p><b>Pins.</b> While a reader such as a {@code StoreImage} pins revisions ({@link CompactionPins}), nothing from
  * the first held revision on is examined.
  *
  * <p><b>Threads.</b> {@link #request} is called by the apply loop; everything else by the thread that has the flusher's
@@ -205,13 +205,13 @@ public final class Compactor {
     }
 
     /** Whether the current compaction waits for a reader that needs what it would remove. Flusher's lock. */
-    public boolean isHeld() {
-        return run != null && run.hash == null && isHeld(run);
+    public boolean isPinned() {
+        return run != null && run.hash == null && isPinned(run);
     }
 
-    private boolean isHeld(Run current) {
+    private boolean isPinned(Run current) {
         Revision next = Layout.revisionAt(ByteBuffer.wrap(current.position), 0);
-        return next.main() <= current.request.revision() && next.main() >= pins.firstHeld(current.request.revision());
+        return next.main() <= current.request.revision() && next.main() >= pins.firstPinned(current.request.revision());
     }
 
     /** Processes one batch. Returns false if there is nothing that can be done now. */
@@ -240,7 +240,7 @@ public final class Compactor {
             hash(current, current.hash);
             return true;
         }
-        if (isHeld(current)) {
+        if (isPinned(current)) {
             return false;
         }
         if (removeBatch(current)) {
@@ -261,7 +261,7 @@ public final class Compactor {
     }
 
     /** What one revision's record says about the versions to remove. */
-    private record Look(
+    private record Candidate(
             Revision revision,
             Revision id,
             int step,
@@ -270,18 +270,18 @@ public final class Compactor {
 
     private boolean removeBatch(Run current) {
         long started = System.nanoTime();
-        long firstHeld = pins.firstHeld(current.request.revision());
+        long firstPinned = pins.firstPinned(current.request.revision());
         try (WriteTxn txn = state.backend().write()) {
             FailPoint.COMPACT_AFTER_ACQUIRED_BATCH_TX_LOCK.hit();
-            List<Look> batch = look(txn, current, firstHeld);
+            List<Candidate> batch = candidates(txn, current, firstPinned);
             DictionaryTable dictionaries = DictionaryTable.read(txn);
             long removed = 0;
-            for (Look look : batch) {
-                removed += remove(txn, dictionaries, look, current.request.revision());
+            for (Candidate candidate : batch) {
+                removed += remove(txn, dictionaries, candidate, current.request.revision());
             }
             dictionaries.write(txn);
             current.removed += removed;
-            boolean completed = batch.size() < batchMax && firstHeld > current.request.revision();
+            boolean completed = batch.size() < batchMax && firstPinned > current.request.revision();
             if (completed) {
                 FailPoint.COMPACT_BEFORE_SET_FINISHED_COMPACT.hit();
                 SmallTables.write(
@@ -290,7 +290,7 @@ public final class Compactor {
                         Layout.META_FINISHED_COMPACTION,
                         Layout.compaction(current.request.revision()));
             } else if (batch.size() < batchMax) {
-                current.position = Layout.revisionKey(firstHeld, 0);
+                current.position = Layout.revisionKey(firstPinned, 0);
             } else {
                 Revision last = batch.get(batch.size() - 1).revision();
                 current.position = Layout.revisionKey(last.main(), last.sub() + 1);
@@ -309,18 +309,18 @@ public final class Compactor {
         }
     }
 
-    private List<Look> look(WriteTxn txn, Run current, long firstHeld) {
-        List<Look> batch = new ArrayList<>();
+    private List<Candidate> candidates(WriteTxn txn, Run current, long firstPinned) {
+        List<Candidate> batch = new ArrayList<>();
         try (Cursor cursor = txn.cursor(Layout.REV)) {
             boolean found = cursor.seek(current.position);
             while (found && batch.size() < batchMax) {
                 Revision at = Layout.revisionAt(cursor.key(), 0);
-                if (at.main() > current.request.revision() || at.main() >= firstHeld) {
+                if (at.main() > current.request.revision() || at.main() >= firstPinned) {
                     break;
                 }
                 ByteBuffer record = cursor.value();
                 ByteString key = RevisionRecord.isTombstone(record) ? RevisionRecord.keyOf(record) : null;
-                batch.add(new Look(
+                batch.add(new Candidate(
                         at,
                         RevisionRecord.idOf(at, record),
                         Layout.stepOf(record),
@@ -332,19 +332,20 @@ public final class Compactor {
         return batch;
     }
 
-    private static long remove(WriteTxn txn, DictionaryTable dictionaries, Look look, long compacted) {
+    private static long remove(WriteTxn txn, DictionaryTable dictionaries, Candidate candidate, long compacted) {
         long removed = 0;
-        Revision previous = look.previous();
+        Revision previous = candidate.previous();
         if (previous != null) {
             // In a store of format 1 every version is a milestone, and all have step 0.
-            boolean milestone = Layout.followsMilestone(look.step()) || Layout.isMilestone(look.step());
-            removed += removeRevision(txn, dictionaries, look.id(), previous, milestone);
+            boolean milestone = Layout.isAfterMilestone(candidate.step()) || Layout.isMilestone(candidate.step());
+            removed += removeRevision(txn, dictionaries, candidate.id(), previous, milestone);
         }
-        ByteString key = look.tombstoneKey();
-        if (key != null && look.revision().main() < compacted) {
-            removed += removeRevision(txn, dictionaries, look.id(), look.revision(), Layout.isMilestone(look.step()));
+        ByteString key = candidate.tombstoneKey();
+        if (key != null && candidate.revision().main() < compacted) {
+            removed += removeRevision(
+                    txn, dictionaries, candidate.id(), candidate.revision(), Layout.isMilestone(candidate.step()));
             ByteBuffer entry = ReadView.IDX.get(txn, key);
-            if (entry != null && KeyState.revisionAt(entry).equals(look.revision())) {
+            if (entry != null && KeyState.revisionAt(entry).equals(candidate.revision())) {
                 ReadView.IDX.delete(txn, key);
             }
         }

@@ -70,7 +70,7 @@ public final class KvHash {
         }
         try (Cursor cursor = txn.cursor(Layout.REV)) {
             boolean found = cursor.seek(position);
-            for (long looked = 0; looked < most; looked++) {
+            for (long examined = 0; examined < most; examined++) {
                 if (!found) {
                     return true;
                 }

@@ -249,7 +249,7 @@ public final class StoreFlusher implements Flusher {
      * {@link StoreImage} is not waited for; then the transaction may still contain revisions that are superseded at
      * {@code compacted}.
      */
-    public record Settled(ReadView view, long current, long compacted) implements AutoCloseable {
+    public record FlushedView(ReadView view, long current, long compacted) implements AutoCloseable {
         @Override
         public void close() {
             view.close();
@@ -260,7 +260,7 @@ public final class StoreFlusher implements Flusher {
      * Flushes and completes pending compactions. Releases the lock after each step, so that an apply loop that needs
      * room can run in between.
      */
-    public Settled settle() {
+    public FlushedView flushAndOpen() {
         while (true) {
             lock.lock();
             try {
@@ -270,9 +270,9 @@ public final class StoreFlusher implements Flusher {
                 }
                 long current = state.current();
                 flushCompletely();
-                long compacted = compactor.isHeld() ? compactor.durable() : compactor.finished();
+                long compacted = compactor.isPinned() ? compactor.durable() : compactor.finished();
                 if (compacted == state.compacted() && current >= compacted) {
-                    return new Settled(state.stored(), current, compacted);
+                    return new FlushedView(state.stored(), current, compacted);
                 }
             } finally {
                 lock.unlock();
@@ -300,7 +300,7 @@ public final class StoreFlusher implements Flusher {
         try {
             state.checkWritable();
             // Pin before checking: a compaction requested after the check then removes nothing after the revision.
-            RevisionTail tail = new RevisionTail(state, pins.hold(), after);
+            RevisionTail tail = new RevisionTail(state, pins.pin(), after);
             if (after < state.compacted() || after > state.current()) {
                 tail.close();
                 return null;
@@ -513,7 +513,7 @@ public final class StoreFlusher implements Flusher {
 
     private void writeVersions(OverlayGeneration frozen, WriteTxn txn) {
         RevisionWriter.Batch batch = revisions.begin(txn);
-        ChangeList.Walk changes = frozen.changes().from(Revision.FIRST);
+        ChangeList.Cursor changes = frozen.changes().from(Revision.FIRST);
         for (Version version = changes.next(); version != null; version = changes.next()) {
             batch.append(version);
         }
@@ -530,7 +530,7 @@ public final class StoreFlusher implements Flusher {
     /** The version before this one is now superseded. If it is a milestone, it must be recorded in {@code hist}. */
     private static void writeMilestone(Version version, WriteTxn txn) {
         Revision previous = version.previous();
-        if (previous != null && Layout.followsMilestone(version.state().step())) {
+        if (previous != null && Layout.isAfterMilestone(version.state().step())) {
             txn.reserve(Layout.HIST, Layout.histKey(version.state().id(), previous), 1)
                     .put((byte) (version.previousTombstone() ? 1 : 0));
         }

@@ -28,7 +28,7 @@ public record EtcdRevision(Revision revision, boolean tombstone) {
     private static final byte TOMBSTONE_MARK = 't';
 
     /** The maximum number of bytes of an invalid revision that an error message shows. */
-    private static final int SHOWN_BYTES_MAX = 2 * BYTES;
+    private static final int PRINTED_BYTES_MAX = 2 * BYTES;
 
     /** Encodes a revision. */
     public static byte[] encode(Revision revision, boolean tombstone) {
@@ -97,7 +97,7 @@ public record EtcdRevision(Revision revision, boolean tombstone) {
     }
 
     private static InvalidContentException refusal(String place, byte[] form, String problem) {
-        String shown = HexFormat.of().formatHex(form, 0, Math.min(form.length, SHOWN_BYTES_MAX));
-        return new InvalidContentException(place + " " + shown + " is not a revision", problem);
+        String hex = HexFormat.of().formatHex(form, 0, Math.min(form.length, PRINTED_BYTES_MAX));
+        return new InvalidContentException(place + " " + hex + " is not a revision", problem);
     }
 }

@@ -190,7 +190,7 @@ public final class Layout {
     }
 
     /** Whether a version is a milestone, given the step of the version after it. */
-    public static boolean followsMilestone(int step) {
+    public static boolean isAfterMilestone(int step) {
         return step == 1;
     }
 

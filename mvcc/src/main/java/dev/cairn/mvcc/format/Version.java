@@ -48,13 +48,14 @@ public record Version(
      * the key before.
      */
     public Event event() {
-        ByteString shown = tombstone() ? KeyValues.deleteEvent(key, revision().main()) : keyValue;
+        ByteString eventKeyValue =
+                tombstone() ? KeyValues.deleteEvent(key, revision().main()) : keyValue;
         Version first = this;
         while (first.older != null
                 && first.older.revision().main() == revision().main()) {
             first = first.older;
         }
         boolean absent = previousTombstone || first.previousTombstone;
-        return new Event(tombstone(), key, revision(), shown, absent ? null : first.previous);
+        return new Event(tombstone(), key, revision(), eventKeyValue, absent ? null : first.previous);
     }
 }

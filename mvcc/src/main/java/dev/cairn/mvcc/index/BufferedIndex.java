@@ -219,7 +219,7 @@ public final class BufferedIndex extends ForwardingBackend {
         Revision previous = record.previous();
         // A tombstone can be compacted before the version after it is indexed.
         if (previous != null
-                && Layout.followsMilestone(record.step())
+                && Layout.isAfterMilestone(record.step())
                 && txn.get(Layout.REV, Layout.revisionKey(previous)) != null) {
             to.hist.put(Layout.histKey(record.id(), previous), 1, transaction).put((byte)
                     (record.previousTombstone() ? 1 : 0));

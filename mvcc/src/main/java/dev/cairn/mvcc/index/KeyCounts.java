@@ -46,13 +46,13 @@ public final class KeyCounts {
     /**
      * Thresholds for counts and chunks.
      *
-     * @param walkedKeys the number of keys that are counted one by one before chunks are used
+     * @param scannedKeys the number of keys that are counted one by one before chunks are used
      * @param chunkEntries the number of entries in a new chunk
      * @param chunkKeysMax a chunk with more live keys is dropped
      * @param correctedMax a chunk in which the overlay has more keys is scanned
      * @param bytesMax the maximum memory for the chunks of one state
      */
-    public record Sizes(int walkedKeys, int chunkEntries, int chunkKeysMax, int correctedMax, long bytesMax) {
+    public record Sizes(int scannedKeys, int chunkEntries, int chunkKeysMax, int correctedMax, long bytesMax) {
         public static final Sizes DEFAULT = new Sizes(64, 256, 1024, 16, 16L << 20);
     }
 

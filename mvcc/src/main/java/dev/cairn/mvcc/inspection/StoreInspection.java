@@ -57,9 +57,9 @@ public final class StoreInspection {
      * The number of versions that the store must hold, and the number of those that a key or a newer version refers to.
      * Each must be referred to exactly once.
      */
-    private long owned;
+    private long versionsFound;
 
-    private long named;
+    private long versionsReferenced;
 
     private StoreInspection(Backend backend, RevisionReader revisions, Listener listener) {
         this.backend = backend;
@@ -112,7 +112,7 @@ public final class StoreInspection {
                 checkKeys(txn, recovered);
                 checkSuperseded(txn);
                 checkRevisions(txn, recovered);
-                checkNamed();
+                checkVersionCount();
                 checkCompression(txn);
                 checkNodes(txn);
                 checkCompaction(recovered);
@@ -127,7 +127,7 @@ public final class StoreInspection {
         listener.problem(what);
     }
 
-    private void note(String table, long done, long all) {
+    private void reportProgress(String table, long done, long all) {
         if (done % RECORDS_PER_NOTE == 0) {
             listener.at(table, done, all);
         }
@@ -156,7 +156,7 @@ public final class StoreInspection {
                 if (visited > entries) {
                     break;
                 }
-                note(table.name(), visited, entries);
+                reportProgress(table.name(), visited, entries);
             }
         } catch (BackendException e) {
             problem("table " + table.name() + " cannot be read after " + visited + " records: " + e.getMessage());
@@ -177,7 +177,7 @@ public final class StoreInspection {
         long checked = 0;
         try (KeyTable.Scan scan = ReadView.IDX.scan(txn, ByteString.EMPTY)) {
             for (; !scan.atEnd(); scan.next()) {
-                note("idx (keys)", checked++, all);
+                reportProgress("idx (keys)", checked++, all);
                 ByteString key = scan.key();
                 if (!KeyState.isComplete(scan.value())) {
                     problem("table idx, " + KeyText.describe(key) + ": invalid state of "
@@ -187,7 +187,7 @@ public final class StoreInspection {
                 KeyState state = KeyState.decode(scan.value());
                 live += state.tombstone() ? 0 : 1;
                 checkNewest(txn, key, state);
-                named += isForgotten(state.tombstone(), state.revision(), recovered) ? 0 : 1;
+                versionsReferenced += isCompactedTombstone(state.tombstone(), state.revision(), recovered) ? 0 : 1;
                 if (state.lease() != 0 && leases.get(txn, leaseKey(state.lease())) == null) {
                     problem(KeyText.describe(key) + " is attached to lease " + Long.toHexString(state.lease())
                             + ", which is not in table " + Table.LEASE.bucket());
@@ -233,7 +233,7 @@ public final class StoreInspection {
         long checked = 0;
         try (Cursor cursor = txn.cursor(Layout.HIST)) {
             for (boolean found = cursor.first(); found; found = cursor.next()) {
-                note("hist", checked++, all);
+                reportProgress("hist", checked++, all);
                 if (cursor.key().capacity() != Layout.HIST_KEY_BYTES) {
                     problem("table hist has an invalid key of " + cursor.key().capacity() + " bytes");
                     continue;
@@ -258,7 +258,7 @@ public final class StoreInspection {
      * Whether the key may already have dropped this version: a tombstone below the compacted revision, which is removed
      * later.
      */
-    private static boolean isForgotten(boolean tombstone, Revision at, RecoveredState recovered) {
+    private static boolean isCompactedTombstone(boolean tombstone, Revision at, RecoveredState recovered) {
         return tombstone && at.main() < recovered.compacted();
     }
 
@@ -270,7 +270,7 @@ public final class StoreInspection {
         long checked = 0;
         try (Cursor cursor = txn.cursor(Layout.REV)) {
             for (boolean found = cursor.first(); found; found = cursor.next()) {
-                note("rev", checked++, all);
+                reportProgress("rev", checked++, all);
                 if (cursor.key().capacity() != Layout.REVISION_BYTES) {
                     problem("table rev has an invalid key of " + cursor.key().capacity() + " bytes");
                     continue;
@@ -290,9 +290,9 @@ public final class StoreInspection {
                     problem("table rev, revision " + at + ": key-value has mod revision " + keyValue.mod());
                 }
                 Revision id = RevisionRecord.idOf(at, record);
-                if (!isForgotten(tombstone, at, recovered)) {
-                    owned++;
-                    checkOwned(txn, at, id, Layout.isMilestone(Layout.stepOf(record)), keyValue.key());
+                if (!isCompactedTombstone(tombstone, at, recovered)) {
+                    versionsFound++;
+                    checkVersion(txn, at, id, Layout.isMilestone(Layout.stepOf(record)), keyValue.key());
                 }
                 Revision previous = RevisionRecord.previousOf(record);
                 if (previous != null) {
@@ -302,7 +302,7 @@ public final class StoreInspection {
         }
     }
 
-    private void checkOwned(ReadTxn txn, Revision at, Revision id, boolean milestone, ByteString key) {
+    private void checkVersion(ReadTxn txn, Revision at, Revision id, boolean milestone, ByteString key) {
         String place = "table rev, revision " + at + " of " + KeyText.describe(key);
         ByteBuffer entry = ReadView.IDX.get(txn, key);
         if (entry == null) {
@@ -327,7 +327,7 @@ public final class StoreInspection {
     private void checkPrevious(
             ReadTxn txn, Revision at, Revision id, ByteBuffer record, Revision previous, RecoveredState recovered) {
         String place = "table rev, revision " + at + " with previous revision " + previous;
-        boolean forgotten = isForgotten(RevisionRecord.isPreviousTombstone(record), previous, recovered);
+        boolean forgotten = isCompactedTombstone(RevisionRecord.isPreviousTombstone(record), previous, recovered);
         ByteBuffer before = txn.get(Layout.REV, Layout.revisionKey(previous));
         if (before == null) {
             // Compaction removes superseded versions.
@@ -336,7 +336,7 @@ public final class StoreInspection {
             }
             return;
         }
-        named += forgotten ? 0 : 1;
+        versionsReferenced += forgotten ? 0 : 1;
         int step = Layout.stepOf(record);
         int stepBefore = Layout.stepOf(before);
         // In format 1, every version was a milestone.
@@ -357,7 +357,7 @@ public final class StoreInspection {
         long checked = 0;
         try (Cursor cursor = txn.cursor(Layout.REV)) {
             for (boolean found = cursor.first(); found; found = cursor.next()) {
-                note("rev (values)", checked++, all);
+                reportProgress("rev (values)", checked++, all);
                 dictionaries.removed(RevisionRecord.stored(cursor.value()));
                 try {
                     revisions.keyValueBuffer(txn, cursor.value());
@@ -371,15 +371,16 @@ public final class StoreInspection {
         }
     }
 
-    private void checkNamed() {
-        if (problems == 0 && named != owned) {
-            problem("table rev has " + owned + " versions, but keys and newer versions refer to " + named);
+    private void checkVersionCount() {
+        if (problems == 0 && versionsReferenced != versionsFound) {
+            problem("table rev has " + versionsFound + " versions, but keys and newer versions refer to "
+                    + versionsReferenced);
         }
     }
 
     /** Checks the nodes of long keys: each is referred to exactly once and is not empty. */
     private void checkNodes(ReadTxn txn) {
-        long named = 0;
+        long versionsReferenced = 0;
         for (TableRef table : Layout.TABLES) {
             if (table.equals(Layout.REV) || table.equals(Layout.HIST) || table.equals(Layout.STORE)) {
                 continue;
@@ -391,7 +392,7 @@ public final class StoreInspection {
                     if (!KeyTable.isContinued(cursor.key(), head)) {
                         continue;
                     }
-                    named++;
+                    versionsReferenced++;
                     long node = cursor.value().getLong(0);
                     if (!nodes.seek(Layout.longBytes(node)) || nodes.key().getLong(0) != node) {
                         problem("table " + table.name() + " has a long key that continues in node " + node
@@ -409,8 +410,8 @@ public final class StoreInspection {
                 last = node;
             }
         }
-        if (there != named) {
-            problem("table long has " + there + " nodes, but long keys refer to " + named);
+        if (there != versionsReferenced) {
+            problem("table long has " + there + " nodes, but long keys refer to " + versionsReferenced);
         }
     }
 

@@ -58,7 +58,7 @@ public final class ChangeList {
     }
 
     /** An iterator positioned before the first version whose revision is not less than the given one. */
-    public Walk from(Revision revision) {
+    public Cursor from(Revision revision) {
         Chunk chunk = first;
         while (true) {
             Chunk next = chunk.next;
@@ -82,15 +82,15 @@ public final class ChangeList {
                 high = middle;
             }
         }
-        return new Walk(chunk, low);
+        return new Cursor(chunk, low);
     }
 
     /** Iterates over the versions. */
-    public static final class Walk {
+    public static final class Cursor {
         private Chunk chunk;
         private int at;
 
-        private Walk(Chunk chunk, int at) {
+        private Cursor(Chunk chunk, int at) {
             this.chunk = chunk;
             this.at = at;
         }

@@ -27,11 +27,11 @@ import java.nio.ByteBuffer;
  */
 final class DeferredKeyValues extends DeferredRange {
     private final StoreState state;
-    private final CompactionPins.Hold hold;
+    private final CompactionPins.Pin pin;
     private final byte tag;
     private final ResponseMemory.Share memory;
     private final RevisionList revisions = new RevisionList();
-    private final RevisionList.Walk left = revisions.walk();
+    private final RevisionList.Cursor left = revisions.cursor();
     private final Tally expected = new Tally();
     private final Tally actual = new Tally();
 
@@ -56,13 +56,13 @@ final class DeferredKeyValues extends DeferredRange {
     }
 
     /**
-     * @param hold was taken while nothing that is shown was compacted
+     * @param pin was taken while nothing in the list was compacted
      * @param field the number of the response field that holds the key-values; below 16, so that the tag is one byte
      * @param memory the share for the list of revisions
      */
-    DeferredKeyValues(StoreState state, CompactionPins.Hold hold, int field, ResponseMemory.Share memory) {
+    DeferredKeyValues(StoreState state, CompactionPins.Pin pin, int field, ResponseMemory.Share memory) {
         this.state = state;
-        this.hold = hold;
+        this.pin = pin;
         this.tag = (byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
         this.memory = memory;
     }
@@ -100,7 +100,7 @@ final class DeferredKeyValues extends DeferredRange {
         }
         try (ReadView view = state.open()) {
             // Checked after the view was opened: what is removed from now on is still in the view.
-            if (hold.isBroken()) {
+            if (pin.isBroken()) {
                 throw new KvException(Reason.COMPACTED);
             }
             while (target.hasRemaining() && left.hasNext()) {
@@ -111,7 +111,7 @@ final class DeferredKeyValues extends DeferredRange {
                 write(view, keyValue, target);
             }
         }
-        hold.renew();
+        pin.renew();
     }
 
     private void write(ReadView view, ByteBuffer keyValue, ByteBuffer target) {
@@ -154,6 +154,6 @@ final class DeferredKeyValues extends DeferredRange {
     @Override
     public void close() {
         memory.close();
-        hold.close();
+        pin.close();
     }
 }

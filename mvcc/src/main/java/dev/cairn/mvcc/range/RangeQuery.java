@@ -45,38 +45,41 @@ public final class RangeQuery {
     }
 
     /**
-     * Evaluates the range at the main revision and keeps all of the result in memory. {@code shown} is the revision in
+     * Evaluates the range at the main revision and keeps all of the result in memory. {@code headerRevision} is the revision in
      * the response header.
      */
-    public RangeResult evaluate(ReadView view, long main, long shown) throws KvException {
-        return evaluate(view, main, shown, ResponseRetention.NONE);
+    public RangeResult evaluate(ReadView view, long main, long headerRevision) throws KvException {
+        return evaluate(view, main, headerRevision, ResponseRetention.KEEP_ALL);
     }
 
     /** Evaluates the range at the main revision. {@code retention} decides how much of the result is kept in memory. */
-    public RangeResult evaluate(ReadView view, long main, long shown, ResponseRetention retention) throws KvException {
+    public RangeResult evaluate(ReadView view, long main, long headerRevision, ResponseRetention retention)
+            throws KvException {
         RangeCursor cursor = view.range(range, main);
         long limit = Math.max(0, request.getLimit());
         if (request.getCountOnly()) {
-            return new RangeResult(shown, cursor.countRest(), false, List.of());
+            return new RangeResult(headerRevision, cursor.countRest(), false, List.of());
         }
         boolean inKeyOrder = target == SortTarget.KEY && order != SortOrder.DESCEND;
         if (inKeyOrder && !filtered) {
-            return firstInKeyOrder(cursor, limit, main, shown, retention);
+            return firstInKeyOrder(cursor, limit, main, headerRevision, retention);
         }
         boolean sortsFirstOnly = request.getSortOrder() == SortOrder.NONE && !filtered && limit > 0;
-        return selected(view, cursor, limit, sortsFirstOnly, main, shown, retention);
+        return selected(view, cursor, limit, sortsFirstOnly, main, headerRevision, retention);
     }
 
     private RangeResult firstInKeyOrder(
-            RangeCursor cursor, long limit, long main, long shown, ResponseRetention retention) throws KvException {
-        RangeResult first = inKeyOrder(cursor, limit > 0 ? limit : Long.MAX_VALUE, main, shown, retention);
+            RangeCursor cursor, long limit, long main, long headerRevision, ResponseRetention retention)
+            throws KvException {
+        RangeResult first = inKeyOrder(cursor, limit > 0 ? limit : Long.MAX_VALUE, main, headerRevision, retention);
         long passed = first.keyValueCount();
         long uncounted = passed == limit ? cursor.countRest() : 0;
         return first.counted(passed + uncounted, uncounted > 0);
     }
 
     /** The next key-values of the cursor, at most {@code keysMax}. */
-    private RangeResult inKeyOrder(RangeCursor cursor, long keysMax, long main, long shown, ResponseRetention retention)
+    private RangeResult inKeyOrder(
+            RangeCursor cursor, long keysMax, long main, long headerRevision, ResponseRetention retention)
             throws KvException {
         KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
         DeferredKeys keys = request.getKeysOnly() && retention.joinsKeys() ? list.joinKeys() : null;
@@ -89,7 +92,7 @@ public final class RangeQuery {
                 list.add(cursor);
             }
         }
-        return new RangeResult(shown, 0, false, list.kept(), list.deferred());
+        return new RangeResult(headerRevision, 0, false, list.kept(), list.deferred());
     }
 
     private RangeResult selected(
@@ -98,7 +101,7 @@ public final class RangeQuery {
             long limit,
             boolean sortsFirstOnly,
             long main,
-            long shown,
+            long headerRevision,
             ResponseRetention retention)
             throws KvException {
         try (ResponseMemory.Share workspace = retention.workspace()) {
@@ -113,7 +116,7 @@ public final class RangeQuery {
                 }
             }
             KeyValueCollector list = listOf(view, sorted, limit, main, retention);
-            return new RangeResult(shown, count, limit > 0 && passed > limit, list.kept(), list.deferred());
+            return new RangeResult(headerRevision, count, limit > 0 && passed > limit, list.kept(), list.deferred());
         }
     }
 
@@ -123,9 +126,9 @@ public final class RangeQuery {
         int size = limit == 0 ? keys.size() : (int) Math.min(keys.size(), limit);
         KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
         for (SortedKeys.Key key : keys.subList(0, size)) {
-            ByteString shown = key.shown();
-            if (shown != null) {
-                list.addKey(shown);
+            ByteString keyOnly = key.keyOnly();
+            if (keyOnly != null) {
+                list.addKey(keyOnly);
             } else if (list.isFull()) {
                 list.defer(key.revision(), key.id(), key.bytes());
             } else {
@@ -139,10 +142,15 @@ public final class RangeQuery {
      * The next key-values in key order, at most {@code keysMax}. If there is a sort target, the piece is sorted by it.
      */
     RangeResult piece(
-            ReadView view, RangeCursor cursor, long keysMax, long main, long shown, ResponseRetention retention)
+            ReadView view,
+            RangeCursor cursor,
+            long keysMax,
+            long main,
+            long headerRevision,
+            ResponseRetention retention)
             throws KvException {
         if (target == SortTarget.KEY) {
-            return inKeyOrder(cursor, keysMax, main, shown, retention);
+            return inKeyOrder(cursor, keysMax, main, headerRevision, retention);
         }
         try (ResponseMemory.Share workspace = retention.workspace()) {
             SortedKeys sorted = new SortedKeys(view, target, order, 0, workspace);
@@ -150,7 +158,7 @@ public final class RangeQuery {
                 sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
             }
             KeyValueCollector list = listOf(view, sorted, 0, main, retention);
-            return new RangeResult(shown, 0, false, list.kept(), list.deferred());
+            return new RangeResult(headerRevision, 0, false, list.kept(), list.deferred());
         }
     }
 

@@ -20,10 +20,10 @@ public final class ResponseRetention {
     private static final ResponseMemory UNBOUNDED = new ResponseMemory(Long.MAX_VALUE);
 
     /** Keeps the whole response, for callers that need it as objects. */
-    public static final ResponseRetention NONE = new ResponseRetention(null, UNBOUNDED, Long.MAX_VALUE, false);
+    public static final ResponseRetention KEEP_ALL = new ResponseRetention(null, UNBOUNDED, Long.MAX_VALUE, false);
 
     /** For responses that no client reads. They contain no key-values. */
-    public static final ResponseRetention UNREAD = new ResponseRetention(null, UNBOUNDED, 0, false);
+    public static final ResponseRetention DISCARD = new ResponseRetention(null, UNBOUNDED, 0, false);
 
     private final @Nullable Factory factory;
     private final ResponseMemory memory;
@@ -34,7 +34,7 @@ public final class ResponseRetention {
     private List<DeferredRange> deferred = List.of();
     private Map<MessageLite, DeferredRange> owners = Map.of();
 
-    /** The kept bytes of all ranges of a transaction together. Not counted in {@link #NONE}. */
+    /** The kept bytes of all ranges of a transaction together. Not counted in {@link #KEEP_ALL}. */
     private long keptBytes;
 
     private boolean abandoned;
@@ -66,8 +66,8 @@ public final class ResponseRetention {
             return evaluate(new ResponseRetention(this, memory, keptBytesMax, true), evaluation);
         }
 
-        /** As {@link #range}, for other requests. */
-        public <T> T other(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
+        /** As {@link #range}, for transactions and deletions. */
+        public <T> T txnOrDelete(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
             return evaluate(new ResponseRetention(this, memory, keptBytesMax, false), evaluation);
         }
 
@@ -93,7 +93,7 @@ public final class ResponseRetention {
 
     /** Counts the bytes of a kept key-value. */
     void keep(int bytes) {
-        if (this != NONE) {
+        if (this != KEEP_ALL) {
             keptBytes += bytes;
         }
     }
@@ -120,8 +120,8 @@ public final class ResponseRetention {
      */
     DeferredKeyValues stored(int field, long main) throws KvException {
         Factory from = Objects.requireNonNull(factory);
-        CompactionPins.Hold hold = from.pins.hold(CompactionPins.IDLE_MAX_NANOS, main);
-        DeferredKeyValues range = new DeferredKeyValues(from.state, hold, field, memory.share());
+        CompactionPins.Pin pin = from.pins.pin(CompactionPins.IDLE_MAX_NANOS, main);
+        DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, memory.share());
         addDeferred(range);
         if (main < from.state.compacted()) {
             throw new KvException(KvException.Reason.COMPACTED);
@@ -144,20 +144,20 @@ public final class ResponseRetention {
     }
 
     /** Whether the response will be read. */
-    public boolean isRead() {
-        return this != UNREAD && !abandoned;
+    public boolean isNeeded() {
+        return this != DISCARD && !abandoned;
     }
 
     /**
      * Abandons the response because it became too large after a write was made. The write continues without a response.
      */
-    public void giveUp() {
+    public void abandon() {
         abandoned = true;
         deferred.forEach(DeferredRange::close);
     }
 
     /** The response; empty if it was abandoned. */
-    public Optional<MessageLite> ifKept(MessageLite response) {
+    public Optional<MessageLite> unlessAbandoned(MessageLite response) {
         return abandoned ? Optional.empty() : Optional.of(response);
     }
 

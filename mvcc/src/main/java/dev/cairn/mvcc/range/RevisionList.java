@@ -42,12 +42,12 @@ final class RevisionList {
     }
 
     /** An iterator that starts at the first revision. */
-    Walk walk() {
-        return new Walk();
+    Cursor cursor() {
+        return new Cursor();
     }
 
     /** Iterates over the revisions. */
-    final class Walk {
+    final class Cursor {
         private int chunk;
         private int at;
         private int returned;

@@ -56,7 +56,7 @@ final class SortedKeys {
      * @param number the position in key order
      * @param id the id of the key
      * @param bytes the length of the encoded key-value; 0 if it is returned without its value
-     * @param shown the encoded key-value without its value, if it is returned in this form
+     * @param keyOnly the encoded key-value without its value, if it is returned in this form
      */
     record Key(
             long rank,
@@ -66,7 +66,7 @@ final class SortedKeys {
             Revision revision,
             Revision id,
             int bytes,
-            @Nullable ByteString shown) {
+            @Nullable ByteString keyOnly) {
         private boolean isValueWhole() {
             return value.size() == valueBytes;
         }
@@ -76,9 +76,9 @@ final class SortedKeys {
      * Adds the current key of the cursor.
      *
      * @param number its position in key order
-     * @param shown the key-value without its value; null if it is returned with its value
+     * @param keyOnly the key-value without its value; null if it is returned with its value
      */
-    void offer(RangeCursor cursor, long number, @Nullable ByteString shown) throws KvException {
+    void offer(RangeCursor cursor, long number, @Nullable ByteString keyOnly) throws KvException {
         ByteString value = ByteString.EMPTY;
         int valueBytes = 0;
         if (target == SortTarget.VALUE) {
@@ -92,8 +92,8 @@ final class SortedKeys {
             case MOD -> cursor.mod();
             case KEY, VALUE, UNRECOGNIZED -> 0;
         };
-        int bytes = shown == null ? cursor.keyValueBytes() : 0;
-        Key key = new Key(rank, value, valueBytes, number, cursor.revision(), cursor.id(), bytes, shown);
+        int bytes = keyOnly == null ? cursor.keyValueBytes() : 0;
+        Key key = new Key(rank, value, valueBytes, number, cursor.revision(), cursor.id(), bytes, keyOnly);
         if (limit > 0 && worstFirst.size() == limit) {
             if (best.compare(key, worstFirst.element()) < 0) {
                 worstFirst.remove();
@@ -101,7 +101,7 @@ final class SortedKeys {
             }
             return;
         }
-        memory.take(KEY_OVERHEAD_BYTES + value.size() + (shown == null ? 0 : shown.size()));
+        memory.take(KEY_OVERHEAD_BYTES + value.size() + (keyOnly == null ? 0 : keyOnly.size()));
         if (limit > 0) {
             worstFirst.add(key);
         } else {

@@ -83,7 +83,7 @@ public final class PartialEntryCleanup {
      * Removes the versions of an unfinished entry, if there are any. Must run before anything else is read from the
      * backend.
      */
-    static void takeBack(Backend backend) {
+    static void rollBack(Backend backend) {
         boolean more = true;
         while (more) {
             try (WriteTxn txn = backend.write()) {
@@ -93,7 +93,7 @@ public final class PartialEntryCleanup {
                 }
                 long firstMain = first.getLong(0);
                 DictionaryTable dictionaries = DictionaryTable.read(txn);
-                more = takeBackSome(txn, dictionaries, firstMain);
+                more = rollBackSome(txn, dictionaries, firstMain);
                 dictionaries.write(txn);
                 if (!more) {
                     finish(txn);
@@ -103,7 +103,7 @@ public final class PartialEntryCleanup {
         }
     }
 
-    private static boolean takeBackSome(WriteTxn txn, DictionaryTable dictionaries, long first) {
+    private static boolean rollBackSome(WriteTxn txn, DictionaryTable dictionaries, long first) {
         for (int i = 0; i < VERSIONS_AT_ONCE; i++) {
             Revision revision;
             RevisionRecord record;
@@ -129,7 +129,7 @@ public final class PartialEntryCleanup {
         } else {
             state.encode(ReadView.IDX.reserve(txn, key, state.bytes()));
         }
-        if (previous != null && Layout.followsMilestone(record.step())) {
+        if (previous != null && Layout.isAfterMilestone(record.step())) {
             txn.delete(Layout.HIST, Layout.histKey(record.id(), previous));
         }
     }

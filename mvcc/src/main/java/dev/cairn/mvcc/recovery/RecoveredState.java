@@ -49,7 +49,7 @@ public record RecoveredState(AppliedState applied, long current, long finished, 
             }
         }
         if (!isNew) {
-            PartialEntryCleanup.takeBack(backend);
+            PartialEntryCleanup.rollBack(backend);
         }
         try (ReadTxn txn = backend.read()) {
             if (!isNew) {

@@ -34,7 +34,7 @@ public record ImportedRevision(
         EtcdRevision place = EtcdRevision.decode(PLACE, key);
         Revision revision = place.revision();
         if (revision.sub() > Integer.MAX_VALUE) {
-            throw wrong(key, "too many changes in one transaction");
+            throw invalid(key, "too many changes in one transaction");
         }
         ByteString value = UnsafeByteOperations.unsafeWrap(keyValue);
         if (keyValue.length == 0 && !place.tombstone()) {
@@ -53,11 +53,11 @@ public record ImportedRevision(
             throw new InvalidContentException(place(place), "invalid key-value: " + e.getMessage(), e);
         }
         if (fields.key().isEmpty()) {
-            throw wrong(place, "key-value has no key");
+            throw invalid(place, "key-value has no key");
         }
         // The digest needs the key of a record as its first field.
         if (keyValue[0] != KeyValueFields.KEY_TAG) {
-            throw wrong(place, "key-value does not begin with its key");
+            throw invalid(place, "key-value does not begin with its key");
         }
         if (tombstone) {
             return new ImportedRevision(revision, true, fields.key(), 0, 0, 0, value);
@@ -66,7 +66,7 @@ public record ImportedRevision(
         long mod = fields.mod();
         long version = fields.version();
         if (mod != revision.main() || create < 0 || create > mod || version < 1) {
-            throw wrong(
+            throw invalid(
                     place,
                     "key-value has mod revision " + mod + ", create revision " + create + " and version " + version
                             + " at revision " + revision);
@@ -87,7 +87,7 @@ public record ImportedRevision(
         return PLACE + " " + HexFormat.of().formatHex(key);
     }
 
-    private static InvalidContentException wrong(byte[] key, String problem) {
+    private static InvalidContentException invalid(byte[] key, String problem) {
         return new InvalidContentException(place(key), problem);
     }
 }

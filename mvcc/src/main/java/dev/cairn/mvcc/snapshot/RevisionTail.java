@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RevisionTail implements AutoCloseable {
     private final StoreState state;
-    private final CompactionPins.Hold hold;
+    private final CompactionPins.Pin pin;
     private long released;
     private long complete;
     private byte[] position;
@@ -49,13 +49,13 @@ public final class RevisionTail implements AutoCloseable {
      */
     public record Piece(List<Row> rows, long complete) {}
 
-    public RevisionTail(StoreState state, CompactionPins.Hold hold, long after) {
+    public RevisionTail(StoreState state, CompactionPins.Pin pin, long after) {
         this.state = state;
-        this.hold = hold;
+        this.pin = pin;
         this.released = after;
         this.complete = after;
         this.position = Layout.revisionKey(after + 1, 0);
-        hold.releaseBefore(after + 1);
+        pin.releaseBefore(after + 1);
     }
 
     /**
@@ -97,12 +97,12 @@ public final class RevisionTail implements AutoCloseable {
     /** Confirms that everything up to {@link Piece#complete} was copied, so that it may be compacted. */
     public void release() {
         released = complete;
-        hold.releaseBefore(released + 1);
-        hold.renew();
+        pin.releaseBefore(released + 1);
+        pin.renew();
     }
 
     /** Goes back to the first row after the released revisions. */
-    public void back() {
+    public void rewind() {
         complete = released;
         position = Layout.revisionKey(released + 1, 0);
     }
@@ -117,7 +117,7 @@ public final class RevisionTail implements AutoCloseable {
      * {@link #next}.
      */
     public boolean isBroken() {
-        return hold.isBroken();
+        return pin.isBroken();
     }
 
     /** The value that the backend currently holds for a key of one of the small tables. */
@@ -131,6 +131,6 @@ public final class RevisionTail implements AutoCloseable {
     /** Allows compaction to continue. Idempotent. */
     @Override
     public void close() {
-        hold.close();
+        pin.close();
     }
 }

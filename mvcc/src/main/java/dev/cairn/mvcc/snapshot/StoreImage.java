@@ -38,7 +38,7 @@ public final class StoreImage implements AutoCloseable {
     private static final int PIECE_PAIRS_MAX = 2048;
 
     private final StoreState state;
-    private final CompactionPins.Hold hold;
+    private final CompactionPins.Pin pin;
     private final List<Bucket> buckets;
     private final AppliedState applied;
     private final long lastRevision;
@@ -66,17 +66,17 @@ public final class StoreImage implements AutoCloseable {
     public record Bucket(String name, boolean revisions, List<Pair> pairs) {}
 
     private StoreImage(
-            StoreState state, CompactionPins.Hold hold, List<Bucket> buckets, AppliedState applied, long lastRevision) {
+            StoreState state, CompactionPins.Pin pin, List<Bucket> buckets, AppliedState applied, long lastRevision) {
         this.applied = applied;
         this.state = state;
-        this.hold = hold;
+        this.pin = pin;
         this.buckets = buckets;
         this.lastRevision = lastRevision;
     }
 
     /** Creates an image of the backend's current content. The caller has just flushed and holds the flusher's lock. */
-    public static StoreImage take(StoreState state, CompactionPins holds) {
-        CompactionPins.Hold hold = holds.hold();
+    public static StoreImage take(StoreState state, CompactionPins pins) {
+        CompactionPins.Pin pin = pins.pin();
         try (ReadView view = state.stored()) {
             List<Bucket> buckets = new ArrayList<>();
             EtcdView.visitTables(view.txn(), new BucketVisitor() {
@@ -92,9 +92,9 @@ public final class StoreImage implements AutoCloseable {
                             .add(new Pair(key.asReadOnlyByteBuffer(), value.asReadOnlyByteBuffer()));
                 }
             });
-            return new StoreImage(state, hold, buckets, RecoveredState.applied(view.txn()), newest(view.txn()));
+            return new StoreImage(state, pin, buckets, RecoveredState.applied(view.txn()), newest(view.txn()));
         } catch (RuntimeException e) {
-            hold.close();
+            pin.close();
             throw e;
         }
     }
@@ -165,7 +165,7 @@ public final class StoreImage implements AutoCloseable {
         try (ReadView view = state.stored();
                 Cursor cursor = view.txn().cursor(Layout.REV)) {
             // If revisions were removed before this transaction started, the pin is marked as broken by now.
-            if (hold.isBroken()) {
+            if (pin.isBroken()) {
                 throw new LostException();
             }
             long bytes = 0;
@@ -196,12 +196,12 @@ public final class StoreImage implements AutoCloseable {
 
     /** Allows the compaction of what was read so far. {@link #rewind} must not be called afterwards. */
     public void release() {
-        hold.releaseBefore(position.main());
+        pin.releaseBefore(position.main());
     }
 
     /** Allows compaction to continue. Idempotent. */
     @Override
     public void close() {
-        hold.close();
+        pin.close();
     }
 }

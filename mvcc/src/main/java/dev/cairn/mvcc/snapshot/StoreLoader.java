@@ -290,7 +290,7 @@ public final class StoreLoader implements AutoCloseable {
         if (each.key().isEmpty()) {
             return;
         }
-        if (before != null && Layout.followsMilestone(state.step())) {
+        if (before != null && Layout.isAfterMilestone(state.step())) {
             byte[] entry = Arrays.copyOf(Layout.histKey(state.id(), before.revision()), Layout.HIST_KEY_BYTES + 1);
             entry[Layout.HIST_KEY_BYTES] = (byte) (before.tombstone() ? 1 : 0);
             superseded.add(entry);

@@ -330,7 +330,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return atRevision(
                 0,
                 (view, main, current) -> TxnEvaluator.read(
-                        request, state, accounting, meter, leases, view, current, ResponseRetention.NONE));
+                        request, state, accounting, meter, leases, view, current, ResponseRetention.KEEP_ALL));
     }
 
     /**
@@ -345,7 +345,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
             throws KvException {
         return atRevision(
                 0,
-                (view, main, current) -> retentionFactory.other(
+                (view, main, current) -> retentionFactory.txnOrDelete(
                         keptBytesMax,
                         retention -> assembler.assemble(
                                 TxnEvaluator.read(
@@ -466,12 +466,12 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      *     {@code ignore_lease}
      */
     public PutResponse put(PutRequest request) throws KvException {
-        return put(request, ResponseRetention.NONE);
+        return put(request, ResponseRetention.KEEP_ALL);
     }
 
     /** As {@link #put}, if the response is not needed: it contains no key-value. */
     public PutResponse putWithoutResponse(PutRequest request) throws KvException {
-        return put(request, ResponseRetention.UNREAD);
+        return put(request, ResponseRetention.DISCARD);
     }
 
     private PutResponse put(PutRequest request, ResponseRetention retention) throws KvException {
@@ -492,12 +492,12 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     /** Deletes all keys of the range in one revision. If there are none, no revision is created. */
     public DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
-        return deleteRange(request, ResponseRetention.NONE);
+        return deleteRange(request, ResponseRetention.KEEP_ALL);
     }
 
     /** As {@link #deleteRange}, if the response is not needed: it contains no key-values. */
     public DeleteRangeResponse deleteRangeWithoutResponse(DeleteRangeRequest request) {
-        return deleteRange(request, ResponseRetention.UNREAD);
+        return deleteRange(request, ResponseRetention.DISCARD);
     }
 
     /**
@@ -511,9 +511,9 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
             DeleteRangeRequest request, long keptBytesMax, ResponseAssembler<DeleteRangeResponse> assembler)
             throws KvException {
         return retentionFactory
-                .other(keptBytesMax, retention -> {
+                .txnOrDelete(keptBytesMax, retention -> {
                     DeleteRangeResponse response = deleteRange(request, retention);
-                    return retention.ifKept(assembler.assemble(response, retention.owners()));
+                    return retention.unlessAbandoned(assembler.assemble(response, retention.owners()));
                 })
                 .orElse(null);
     }
@@ -536,7 +536,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * @throws KvException for the first put or range of the branch that is refused
      */
     public TxnResponse txn(TxnRequest request) throws KvException {
-        return txn(request, ResponseRetention.NONE);
+        return txn(request, ResponseRetention.KEEP_ALL);
     }
 
     /**
@@ -544,7 +544,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * evaluated.
      */
     public TxnResponse txnWithoutResponse(TxnRequest request) throws KvException {
-        return txn(request, ResponseRetention.UNREAD);
+        return txn(request, ResponseRetention.DISCARD);
     }
 
     /**
@@ -556,9 +556,9 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     public @Nullable MessageLite txn(TxnRequest request, long keptBytesMax, ResponseAssembler<TxnResponse> assembler)
             throws KvException {
         return retentionFactory
-                .other(keptBytesMax, retention -> {
+                .txnOrDelete(keptBytesMax, retention -> {
                     TxnResponse response = txn(request, retention);
-                    return retention.ifKept(assembler.assemble(response, retention.owners()));
+                    return retention.unlessAbandoned(assembler.assemble(response, retention.owners()));
                 })
                 .orElse(null);
     }
@@ -580,7 +580,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     public int deleteKeys(Collection<ByteString> keys) {
         beginWrite();
         try (WriteScope scope =
-                new WriteScope(state, accounting, flusher, leases, leaseScan, ResponseRetention.UNREAD)) {
+                new WriteScope(state, accounting, flusher, leases, leaseScan, ResponseRetention.DISCARD)) {
             int deleted = scope.deleteKeys(keys);
             keys.forEach(key -> meter.onDelete());
             if (keys.size() > 1) {
@@ -660,22 +660,22 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      */
     public HashKv hashKv(long revision) throws KvException {
         long started = System.nanoTime();
-        try (StoreFlusher.Settled settled = flusher.settle()) {
+        try (StoreFlusher.FlushedView flushed = flusher.flushAndOpen()) {
             KvHashes.Stored stored = hashes.find(revision);
             if (stored != null) {
-                return new HashKv(stored.hash(), stored.compacted(), revision, settled.current());
+                return new HashKv(stored.hash(), stored.compacted(), revision, flushed.current());
             }
-            long hashed = revision == 0 ? settled.current() : revision;
-            if (hashed > settled.current()) {
+            long hashed = revision == 0 ? flushed.current() : revision;
+            if (hashed > flushed.current()) {
                 throw new KvException(KvException.Reason.FUTURE_REVISION);
             }
-            if (revision > 0 && revision < settled.compacted()) {
+            if (revision > 0 && revision < flushed.compacted()) {
                 throw new KvException(KvException.Reason.COMPACTED);
             }
-            KvHash hash = KvHash.of(hashed, settled.compacted());
-            hash.step(settled.view(), Long.MAX_VALUE);
+            KvHash hash = KvHash.of(hashed, flushed.compacted());
+            hash.step(flushed.view(), Long.MAX_VALUE);
             meter.onHashKv(System.nanoTime() - started);
-            return new HashKv(hash.value(), settled.compacted(), hashed, settled.current());
+            return new HashKv(hash.value(), flushed.compacted(), hashed, flushed.current());
         }
     }
 
@@ -743,8 +743,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * keys of the bucket {@code key} have etcd's format. Flushes first, then reads one snapshot.
      */
     public void export(BucketVisitor visitor) {
-        try (StoreFlusher.Settled settled = flusher.settle()) {
-            EtcdView.visit(settled.view(), visitor);
+        try (StoreFlusher.FlushedView flushed = flusher.flushAndOpen()) {
+            EtcdView.visit(flushed.view(), visitor);
         }
     }
 

@@ -7,38 +7,38 @@ import java.util.List;
  * Keeps compaction from removing revisions that a {@code StoreImage}, a {@code RevisionTail} or a range still has to
  * read. Thread-safe; the lock is held only briefly.
  *
- * <p>A compaction that examines a revision removes only versions at or before that revision. So each hold names the
+ * <p>A compaction that examines a revision removes only versions at or before that revision. So each pin names the
  * first revision that it still needs, and the compactor examines nothing from there on. Revisions that the reader has
- * passed are not held.
+ * passed are not pinned.
  *
- * <p>A compaction up to revision R keeps everything that a range at R shows. So the hold of a range delays only
+ * <p>A compaction up to revision R keeps everything that a range at R shows. So the pin of a range delays only
  * compactions beyond its revision, and a continuous sequence of ranges cannot delay a compaction forever.
  *
- * <p><b>Bound.</b> A compaction that is delayed by a hold older than its age limit breaks that hold. The reader can
+ * <p><b>Bound.</b> A compaction that is delayed by a pin older than its age limit breaks that pin. The reader can
  * then no longer be used, and reports so.
  */
 public final class CompactionPins {
-    /** The age limit for readers that renew their hold with each piece: one minute. */
+    /** The age limit for readers that renew their pin with each piece: one minute. */
     public static final long IDLE_MAX_NANOS = 60_000_000_000L;
 
     private final long ageMaxNanos;
-    private final List<Hold> held = new ArrayList<>();
+    private final List<Pin> pins = new ArrayList<>();
 
     public CompactionPins(long ageMaxNanos) {
         this.ageMaxNanos = ageMaxNanos;
     }
 
     /** The claim of one reader. */
-    public final class Hold implements AutoCloseable {
+    public final class Pin implements AutoCloseable {
         private final long ageLimitNanos;
-        private final long harmlessTo;
+        private final long rangeRevision;
         private volatile long sinceNanos = System.nanoTime();
         private volatile long needed;
         private volatile boolean broken;
 
-        private Hold(long ageLimitNanos, long harmlessTo) {
+        private Pin(long ageLimitNanos, long rangeRevision) {
             this.ageLimitNanos = ageLimitNanos;
-            this.harmlessTo = harmlessTo;
+            this.rangeRevision = rangeRevision;
         }
 
         /** From now on only this main revision and later ones are needed. */
@@ -46,7 +46,7 @@ public final class CompactionPins {
             needed = main;
         }
 
-        /** Restarts the age of this hold. */
+        /** Restarts the age of this pin. */
         public void renew() {
             sinceNanos = System.nanoTime();
         }
@@ -57,58 +57,58 @@ public final class CompactionPins {
 
         @Override
         public void close() {
-            synchronized (held) {
-                held.remove(this);
+            synchronized (pins) {
+                pins.remove(this);
             }
         }
     }
 
-    /** Holds all revisions. The caller has the flusher's lock, so that no removal is in progress. */
-    public Hold hold() {
-        return hold(ageMaxNanos, -1);
+    /** Pins all revisions. The caller has the flusher's lock, so that no removal is in progress. */
+    public Pin pin() {
+        return pin(ageMaxNanos, -1);
     }
 
     /**
-     * Holds what a range at the revision {@code main} shows. A compaction that has to wait breaks the hold if it is
-     * older than {@code ageLimitNanos}. With a {@code main} of -1 the hold delays every compaction.
+     * Pins what a range at the revision {@code main} shows. A compaction that has to wait breaks the pin if it is
+     * older than {@code ageLimitNanos}. With a {@code main} of -1 the pin delays every compaction.
      *
      * <p>A caller without the flusher's lock must check afterwards that the revision is not compacted. Then everything
-     * is still there: a removal that does not respect this hold was requested earlier, and has already raised the
+     * is still there: a removal that does not respect this pin was requested earlier, and has already raised the
      * compacted revision.
      */
-    public Hold hold(long ageLimitNanos, long main) {
-        Hold hold = new Hold(ageLimitNanos, main);
-        synchronized (held) {
-            held.add(hold);
+    public Pin pin(long ageLimitNanos, long main) {
+        Pin pin = new Pin(ageLimitNanos, main);
+        synchronized (pins) {
+            pins.add(pin);
         }
-        return hold;
+        return pin;
     }
 
-    /** Breaks all holds, because the revisions are about to disappear. */
+    /** Breaks all pins, because the revisions are about to disappear. */
     public void breakAll() {
-        synchronized (held) {
-            held.forEach(hold -> hold.broken = true);
-            held.clear();
+        synchronized (pins) {
+            pins.forEach(pin -> pin.broken = true);
+            pins.clear();
         }
     }
 
     /**
      * The lowest revision that the compaction must not examine; {@link Long#MAX_VALUE} when it may examine all. Breaks
-     * holds that are too old, so the compactor calls it only when it has something to remove.
+     * pins that are too old, so the compactor calls it only when it has something to remove.
      */
-    public long firstHeld(long compaction) {
-        synchronized (held) {
-            if (held.isEmpty()) {
+    public long firstPinned(long compaction) {
+        synchronized (pins) {
+            if (pins.isEmpty()) {
                 return Long.MAX_VALUE;
             }
             long now = System.nanoTime();
-            held.removeIf(hold -> {
-                hold.broken = hold.harmlessTo < compaction && now - hold.sinceNanos > hold.ageLimitNanos;
-                return hold.broken;
+            pins.removeIf(pin -> {
+                pin.broken = pin.rangeRevision < compaction && now - pin.sinceNanos > pin.ageLimitNanos;
+                return pin.broken;
             });
-            return held.stream()
-                    .filter(hold -> hold.harmlessTo < compaction)
-                    .mapToLong(hold -> hold.needed)
+            return pins.stream()
+                    .filter(pin -> pin.rangeRevision < compaction)
+                    .mapToLong(pin -> pin.needed)
                     .min()
                     .orElse(Long.MAX_VALUE);
         }

@@ -44,17 +44,17 @@ public final class HistoryReader {
     public long read(long from, int maxEvents, long maxBytes, RevisionLog.EventSink sink) throws KvException {
         long current = state.current();
         Piece piece = new Piece(current, maxEvents, maxBytes, NO_REVISION);
-        CompactionPins.Hold hold = null;
+        CompactionPins.Pin pin = null;
         try {
             Revision start = new Revision(Math.max(0, from), 0);
             while (true) {
                 try (ReadView view = state.open()) {
                     collect(view, start, piece);
-                    if (piece.splitAt != null && hold == null) {
+                    if (piece.splitAt != null && pin == null) {
                         // From now on the whole revision is kept, if it is still there now.
-                        hold = pins.hold(CompactionPins.IDLE_MAX_NANOS, NO_REVISION);
-                        hold.releaseBefore(piece.lastMain);
-                    } else if (hold != null && hold.isBroken()) {
+                        pin = pins.pin(CompactionPins.IDLE_MAX_NANOS, NO_REVISION);
+                        pin.releaseBefore(piece.lastMain);
+                    } else if (pin != null && pin.isBroken()) {
                         throw new KvException(KvException.Reason.COMPACTED);
                     }
                     if (start.main() == from && start.sub() == 0 && from < state.compacted()) {
@@ -66,15 +66,15 @@ public final class HistoryReader {
                 if (splitAt == null) {
                     return Math.max(from, piece.next);
                 }
-                if (hold != null) {
-                    hold.renew();
+                if (pin != null) {
+                    pin.renew();
                 }
                 start = splitAt;
                 piece = new Piece(current, 0, 0, splitAt.main());
             }
         } finally {
-            if (hold != null) {
-                hold.close();
+            if (pin != null) {
+                pin.close();
             }
         }
     }
@@ -119,7 +119,7 @@ public final class HistoryReader {
     }
 
     private static boolean collectRecent(ReadView view, OverlayGeneration generation, Revision start, Piece piece) {
-        ChangeList.Walk changes = generation.changes().from(start);
+        ChangeList.Cursor changes = generation.changes().from(start);
         for (Version version = changes.next(); version != null; version = changes.next()) {
             if (!piece.takes(version.revision())) {
                 return false;
@@ -144,9 +144,10 @@ public final class HistoryReader {
     private static Event event(ReadView view, Revision at, ByteBuffer encoded) {
         RevisionRecord record = RevisionRecord.decode(at, encoded);
         ByteString key = record.fields().key();
-        ByteString shown = record.tombstone() ? KeyValues.deleteEvent(key, at.main()) : view.keyValueOf(encoded);
+        ByteString eventKeyValue =
+                record.tombstone() ? KeyValues.deleteEvent(key, at.main()) : view.keyValueOf(encoded);
         Revision previous = record.previousTombstone() ? null : beforeRevision(view, at, record.previous());
-        return new Event(record.tombstone(), key, at, shown, previous);
+        return new Event(record.tombstone(), key, at, eventKeyValue, previous);
     }
 
     /**

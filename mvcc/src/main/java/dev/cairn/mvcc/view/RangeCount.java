@@ -47,7 +47,7 @@ final class RangeCount {
     private long total;
 
     // The keys from here up to the current position still have to be scanned; null if there are none.
-    private @Nullable ByteString unwalked;
+    private @Nullable ByteString unscanned;
 
     private RangeCount(ReadView view, @Nullable ByteString end, long main) {
         this.view = view;
@@ -83,26 +83,26 @@ final class RangeCount {
                 }
             }
             boolean counted = !chunks.isGap(place) && endsInRange && chunks.beginsWith(place, at) && add(place, at);
-            if (!counted && unwalked == null) {
-                unwalked = at;
+            if (!counted && unscanned == null) {
+                unscanned = at;
             }
             at = limit;
         }
-        walk(end);
+        scan(end);
         return total;
     }
 
     /** Scans the postponed keys, up to the given one. */
-    private void walk(@Nullable ByteString to) {
-        if (unwalked == null) {
+    private void scan(@Nullable ByteString to) {
+        if (unscanned == null) {
             return;
         }
-        try (RangeCursor cursor = view.range(new KeyRange(unwalked, to), main)) {
+        try (RangeCursor cursor = view.range(new KeyRange(unscanned, to), main)) {
             while (cursor.next()) {
                 total++;
             }
         }
-        unwalked = null;
+        unscanned = null;
     }
 
     /** Adds the live keys of a chunk. Returns false if the chunk must be scanned instead. */
@@ -120,7 +120,7 @@ final class RangeCount {
                 }
             }
         }
-        walk(first);
+        scan(first);
         total += chunks.live(place);
         for (ByteString key : changedKeys) {
             Version version = view.overlay().at(key, main);
@@ -179,16 +179,16 @@ final class RangeCount {
 
         // The first key that has not been passed yet. Undefined before the first lookup.
         private @Nullable ByteString next;
-        private boolean looked;
+        private boolean positioned;
 
         OverlayKeys(OverlayGeneration generation) {
             versions = generation.versions();
         }
 
         boolean containsAny(ByteString from, @Nullable ByteString to) {
-            if (!looked || (next != null && KeyRange.KEY_ORDER.compare(next, from) < 0)) {
+            if (!positioned || (next != null && KeyRange.KEY_ORDER.compare(next, from) < 0)) {
                 next = versions.ceilingKey(from);
-                looked = true;
+                positioned = true;
             }
             return next != null && (to == null || KeyRange.KEY_ORDER.compare(next, to) < 0);
         }

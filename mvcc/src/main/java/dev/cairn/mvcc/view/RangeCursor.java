@@ -26,8 +26,8 @@ public final class RangeCursor implements AutoCloseable {
 
     private final ReadView view;
     private final long main;
-    private final OverlayWalk active;
-    private final @Nullable OverlayWalk frozen;
+    private final OverlayCursor active;
+    private final @Nullable OverlayCursor frozen;
     private final KeyTable.Scan stored;
     private final @Nullable ByteString rangeEnd;
     private final @Nullable ByteBuffer end;
@@ -37,7 +37,7 @@ public final class RangeCursor implements AutoCloseable {
     // superseded one.
     private @Nullable Version version;
     private @Nullable Revision superseded;
-    private boolean standsInStored;
+    private boolean isAtStored;
 
     // The current entry of {@code idx}. Cached, because several methods need it and each access to a record has a cost.
     // Read at absolute positions only.
@@ -47,9 +47,9 @@ public final class RangeCursor implements AutoCloseable {
     RangeCursor(ReadView view, KeyRange range, long main) {
         this.view = view;
         this.main = main;
-        this.active = new OverlayWalk(view.overlay().active(), range);
+        this.active = new OverlayCursor(view.overlay().active(), range);
         OverlayGeneration older = view.overlay().frozen();
-        this.frozen = older == null ? null : new OverlayWalk(older, range);
+        this.frozen = older == null ? null : new OverlayCursor(older, range);
         this.stored = ReadView.IDX.scan(view.txn(), range.start());
         this.rangeEnd = range.end();
         this.end = rangeEnd == null ? null : rangeEnd.asReadOnlyByteBuffer();
@@ -58,12 +58,12 @@ public final class RangeCursor implements AutoCloseable {
     }
 
     /** The keys of one generation that are in the range. */
-    private static final class OverlayWalk {
+    private static final class OverlayCursor {
         private final Iterator<Map.Entry<ByteString, Version>> entries;
         private @Nullable ByteString key;
         private @Nullable Version newest;
 
-        OverlayWalk(OverlayGeneration generation, KeyRange range) {
+        OverlayCursor(OverlayGeneration generation, KeyRange range) {
             NavigableMap<ByteString, Version> map = generation.versions();
             ByteString end = range.end();
             if (range.isEmpty()) {
@@ -103,7 +103,7 @@ public final class RangeCursor implements AutoCloseable {
     /** Moves to the next live key. Returns false if there is none. */
     public boolean next() {
         fields = null;
-        if (standsInStored) {
+        if (isAtStored) {
             advanceStored();
         }
         while (true) {
@@ -130,14 +130,14 @@ public final class RangeCursor implements AutoCloseable {
                     }
                     if (!found.tombstone()) {
                         version = found;
-                        standsInStored = false;
+                        isAtStored = false;
                         return true;
                     }
                     continue;
                 }
             }
             if (order <= 0) {
-                if (standAtStored()) {
+                if (selectStored()) {
                     return true;
                 }
                 advanceStored();
@@ -149,7 +149,7 @@ public final class RangeCursor implements AutoCloseable {
     public long countRest() {
         long count = 0;
         while (next()) {
-            if (count == view.counts().sizes().walkedKeys()) {
+            if (count == view.counts().sizes().scannedKeys()) {
                 return count + RangeCount.of(view, new KeyRange(key(), rangeEnd), main);
             }
             count++;
@@ -161,21 +161,21 @@ public final class RangeCursor implements AutoCloseable {
         return KeyRange.least(active.key, frozen == null ? null : frozen.key);
     }
 
-    private boolean standAtStored() {
+    private boolean selectStored() {
         entry = stored.value();
         version = null;
         superseded = null;
         if (KeyState.mainAt(entry) <= main) {
-            standsInStored = !KeyState.isTombstone(entry);
+            isAtStored = !KeyState.isTombstone(entry);
         } else {
             superseded = view.superseded(entry, main);
-            standsInStored = superseded != null;
+            isAtStored = superseded != null;
         }
-        return standsInStored;
+        return isAtStored;
     }
 
     private void advanceStored() {
-        standsInStored = false;
+        isAtStored = false;
         stored.next();
         checkStoredEnd();
     }

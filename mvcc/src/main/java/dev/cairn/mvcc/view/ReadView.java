@@ -161,7 +161,7 @@ public final class ReadView implements AutoCloseable {
         Cursor cursor = records;
         Revision last = lastRecord;
         lastRecord = null;
-        boolean found = last != null && revision.follows(last) && cursor.next() && isAt(cursor, revision)
+        boolean found = last != null && revision.isSuccessorOf(last) && cursor.next() && isAt(cursor, revision)
                 || cursor.seek(key) && isAt(cursor, revision);
         if (!found) {
             return null;
@@ -243,26 +243,6 @@ public final class ReadView implements AutoCloseable {
             throw failure.damaged("a key refers to revision " + revision + ", which belongs to another key");
         }
         return record;
-    }
-
-    /** The encoded key-value of the key at the revision; null if the key does not exist there. */
-    public @Nullable ByteString keyValue(ByteString key, long main) {
-        Version version = overlay.at(key, main);
-        if (version != null) {
-            return version.tombstone() ? null : version.keyValue();
-        }
-        ByteBuffer entry = IDX.get(txn, key);
-        if (entry == null) {
-            return null;
-        }
-        Revision id = KeyState.idAt(entry);
-        Revision revision;
-        if (KeyState.mainAt(entry) <= main) {
-            revision = KeyState.isTombstone(entry) ? null : KeyState.revisionAt(entry);
-        } else {
-            revision = superseded(entry, main);
-        }
-        return revision == null ? null : storedKeyValue(revision, id);
     }
 
     /** Reports damage of the backend. The caller throws the result. */

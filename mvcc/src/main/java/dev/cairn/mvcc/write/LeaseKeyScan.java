@@ -88,12 +88,12 @@ public final class LeaseKeyScan {
 
     /** A scan that is already over, for a store without leases. */
     public static LeaseKeyScan none(StoreState state) {
-        LeaseKeyScan walk = new LeaseKeyScan(state, LeaseAttachments.forgetful(lease -> false), Steps.DEFAULT);
-        walk.finished = true;
-        return walk;
+        LeaseKeyScan scan = new LeaseKeyScan(state, LeaseAttachments.forgetful(lease -> false), Steps.DEFAULT);
+        scan.finished = true;
+        return scan;
     }
 
-    boolean isOver() {
+    boolean isFinished() {
         return finished;
     }
 

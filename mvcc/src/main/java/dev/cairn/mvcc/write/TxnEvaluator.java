@@ -292,7 +292,7 @@ public final class TxnEvaluator {
     private RangeResponse range(RangeRequest request) throws KvException {
         meter.onRange();
         metered++;
-        if (!retention.isRead()) {
+        if (!retention.isNeeded()) {
             return RangeResponse.getDefaultInstance();
         }
         accounting.reads().record(request.getKey());
@@ -308,7 +308,7 @@ public final class TxnEvaluator {
             }
             // All other reasons for a refusal were checked before the first write. This one can only be that the
             // response is too large.
-            retention.giveUp();
+            retention.abandon();
             return RangeResponse.getDefaultInstance();
         }
     }

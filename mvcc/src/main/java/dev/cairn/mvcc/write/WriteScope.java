@@ -136,7 +136,7 @@ public final class WriteScope implements AutoCloseable {
 
     /** Adds the version that a write replaces to the response, if it exists and the response is needed. */
     private void addPrevious(KeyState old, KeyValueCollector previous) {
-        if (old.tombstone() || !retention.isRead()) {
+        if (old.tombstone() || !retention.isNeeded()) {
             return;
         }
         if (!previous.isFull()) {
@@ -146,7 +146,7 @@ public final class WriteScope implements AutoCloseable {
         try {
             previous.defer(old.revision(), old.id(), view.keyValueBytes(old.revision(), old.id()));
         } catch (KvException e) {
-            retention.giveUp();
+            retention.abandon();
         }
     }
 

@@ -129,7 +129,7 @@ class PrefixAccountingTest {
 
     private void write() {
         NavigableMap<ByteString, Integer> after = new TreeMap<>(live);
-        List<Change> made = new ArrayList<>();
+        List<Change> txnChanges = new ArrayList<>();
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         long revision = store.currentRevision() + 1;
         for (int i = random.nextInt(4); i >= 0; i--) {
@@ -141,7 +141,7 @@ class PrefixAccountingTest {
                         .setKey(key)
                         .setValue(ByteString.copyFrom(new byte[bytes]));
                 Integer before = after.put(key, bytes);
-                made.add(new Change(revision, key, false, before == null ? 0 : key.size() + before));
+                txnChanges.add(new Change(revision, key, false, before == null ? 0 : key.size() + before));
             } else {
                 txn.addSuccessBuilder()
                         .getRequestDeleteRangeBuilder()
@@ -149,7 +149,7 @@ class PrefixAccountingTest {
                         .setRangeEnd(KeyRange.ofPrefix(key).rangeEnd());
                 under(after, key).forEach((each, bytes) -> {
                     after.remove(each);
-                    made.add(new Change(revision, each, true, 2L * each.size() + bytes));
+                    txnChanges.add(new Change(revision, each, true, 2L * each.size() + bytes));
                 });
             }
         }
@@ -158,7 +158,7 @@ class PrefixAccountingTest {
         assertThat(execute(txn.build())).as("seed %s", seed).isEqualTo(permitted);
         if (permitted) {
             live = after;
-            changes.addAll(made);
+            changes.addAll(txnChanges);
         } else {
             refusals++;
         }

@@ -80,7 +80,7 @@ public abstract class BackendContractTest {
     }
 
     @Test
-    void shouldForgetWhatWasNotCommitted() {
+    void shouldRollBackUncommittedChanges() {
         put(FIRST, "a", "1");
         try (WriteTxn txn = backend.write()) {
             txn.put(FIRST, bytes("a"), bytes("2"));
@@ -94,7 +94,7 @@ public abstract class BackendContractTest {
     }
 
     @Test
-    void shouldShowReadersTheStateTheyBeganWith() {
+    void shouldIsolateReadersFromLaterCommits() {
         put(FIRST, "a", "1");
         try (ReadTxn before = backend.read()) {
             put(FIRST, "a", "2", "b", "2");

@@ -154,7 +154,7 @@ class CompressedStoreTest {
     }
 
     @Test
-    void shouldFollowAChangeOfValuesAndDeleteTheUnusedDictionary() throws KvException {
+    void shouldRetrainWhenValuesChangeAndDeleteTheUnusedDictionary() throws KvException {
         putAll(1);
         long first = dictionary();
         putAll(2);
@@ -213,7 +213,7 @@ class CompressedStoreTest {
     }
 
     @Test
-    void shouldBeWholeAfterEachStepOfARecompression() throws KvException {
+    void shouldBeConsistentAfterEachStepOfARecompression() throws KvException {
         putAll(1);
         putAll(2);
         boolean more = true;

@@ -30,7 +30,7 @@ class MemTableTest {
     private final MemTable table = new MemTable(random.nextInt(1 << 20));
 
     @Test
-    void shouldKeepEveryTransactionApart() {
+    void shouldIsolateTransactions() {
         fillAndCompare();
         table.clear();
         assertThat(table.entries()).isZero();

@@ -137,7 +137,7 @@ class StoreInspectionTest {
     }
 
     @Test
-    void shouldFindNothingWrongWithASoundStore() {
+    void shouldReportNothingForAnIntactStore() {
         assertThat(problems()).isEmpty();
         // The inspection itself has not changed anything.
         assertThat(problems()).isEmpty();

@@ -82,7 +82,7 @@ class DeferredRangeTest {
     }
 
     @Test
-    void shouldShowOneRevision() throws KvException {
+    void shouldReturnOneRevision() throws KvException {
         int parted = 0;
         for (int round = 0; round < 60; round++) {
             write(50 + random.nextInt(200));
@@ -199,11 +199,11 @@ class DeferredRangeTest {
     }
 
     @Test
-    void shouldReportCompactedWhenItsHoldWasBroken() throws KvException {
+    void shouldReportCompactedWhenItsPinWasBroken() throws KvException {
         CompactionPins pins = new CompactionPins(StoreImage.AGE_MAX_NANOS);
         DeferredKeyValues deferred = new DeferredKeyValues(
                 StoreInternals.state(store),
-                pins.hold(0, 0),
+                pins.pin(0, 0),
                 RangeResponse.KVS_FIELD_NUMBER,
                 new ResponseMemory(1 << 20).share());
         for (String key : List.of("a", "b")) {
@@ -219,7 +219,7 @@ class DeferredRangeTest {
         ByteBuffer piece = ByteBuffer.allocate(3);
         deferred.read(piece);
         assertThat(piece.hasRemaining()).isFalse();
-        pins.firstHeld(1);
+        pins.firstPinned(1);
         // The rest of the first key-value is already in memory.
         ByteBuffer both = ByteBuffer.allocate(1000);
         assertThatThrownBy(() -> deferred.read(both))

@@ -31,8 +31,8 @@ class RevisionListTest {
                 list.add(revision);
             }
             List<Revision> read = new ArrayList<>();
-            for (RevisionList.Walk walk = list.walk(); walk.hasNext(); ) {
-                read.add(walk.next());
+            for (RevisionList.Cursor cursor = list.cursor(); cursor.hasNext(); ) {
+                read.add(cursor.next());
             }
             assertThat(read).as("seed %d round %d", seed, round).isEqualTo(expected);
             assertThat(list.size()).isEqualTo(count);

@@ -52,7 +52,7 @@ class ShortReadsTest {
     }
 
     @Test
-    void shouldJudgeARangeByItsEntriesWhereverTheyAre() throws KvException {
+    void shouldClassifyARangeByItsEntriesInOverlayAndBackend() throws KvException {
         put("a", ShortReads.ENTRIES_MAX);
         put("b", ShortReads.ENTRIES_MAX + 1);
         for (int flushes = 0; flushes < 2; flushes++) {

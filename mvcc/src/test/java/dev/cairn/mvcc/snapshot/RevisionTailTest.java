@@ -90,7 +90,7 @@ class RevisionTailTest {
     }
 
     @Test
-    void shouldSeeEveryRowWhateverIsCompacted() throws KvException {
+    void shouldReturnEveryRowDespiteCompaction() throws KvException {
         List<String> seen = new ArrayList<>();
         try (RevisionTail tail = Objects.requireNonNull(store.tail(1))) {
             for (int round = 0; round < 30; round++) {
@@ -133,16 +133,16 @@ class RevisionTailTest {
             assertThat(tail.next(1).complete()).isEqualTo(1);
             assertThat(tail.next(1).complete()).isEqualTo(2);
             assertThat(tail.next(1).rows()).isEmpty();
-            tail.back();
+            tail.rewind();
             assertThat(tail.next(1000).rows()).hasSize(3);
             tail.release();
-            tail.back();
+            tail.rewind();
             assertThat(tail.next(1000)).isEqualTo(new RevisionTail.Piece(List.of(), 2));
         }
     }
 
     @Test
-    void shouldRefuseToBeginWhereRowsAreGone() throws KvException {
+    void shouldRefuseToStartAtACompactedRevision() throws KvException {
         write(20);
         store.scheduleCompaction(10, null);
         store.applied(++index, 1);

@@ -121,7 +121,7 @@ class StoreImageTest {
     }
 
     @Test
-    void shouldHoldCompactionBackOnlyFromWhatIsStillToBeRead() throws KvException {
+    void shouldPinOnlyUnreadRevisions() throws KvException {
         write(500);
         boolean[] removed = new boolean[1];
         try (StoreImage image = store.image()) {
@@ -142,7 +142,7 @@ class StoreImageTest {
     }
 
     @Test
-    void shouldReturnTheSameDigestWhetherOrNotCompactionIsHeldBack() throws KvException {
+    void shouldReturnTheSameDigestWhetherOrNotCompactionIsDelayed() throws KvException {
         write(500);
         int held;
         try (StoreImage image = store.image()) {
@@ -156,20 +156,20 @@ class StoreImageTest {
     }
 
     @Test
-    void shouldBreakAHoldThatIsTooOld() {
-        CompactionPins holds = new CompactionPins(0);
-        CompactionPins.Hold hold = holds.hold();
-        assertThat(hold.isBroken()).isFalse();
-        assertThat(holds.firstHeld(1)).isEqualTo(Long.MAX_VALUE);
-        assertThat(hold.isBroken()).isTrue();
+    void shouldBreakAPinThatIsTooOld() {
+        CompactionPins pins = new CompactionPins(0);
+        CompactionPins.Pin pin = pins.pin();
+        assertThat(pin.isBroken()).isFalse();
+        assertThat(pins.firstPinned(1)).isEqualTo(Long.MAX_VALUE);
+        assertThat(pin.isBroken()).isTrue();
         CompactionPins patient = new CompactionPins(StoreImage.AGE_MAX_NANOS);
-        try (CompactionPins.Hold first = patient.hold();
-                CompactionPins.Hold second = patient.hold()) {
+        try (CompactionPins.Pin first = patient.pin();
+                CompactionPins.Pin second = patient.pin()) {
             first.releaseBefore(7);
             second.releaseBefore(5);
-            assertThat(patient.firstHeld(9)).isEqualTo(5);
+            assertThat(patient.firstPinned(9)).isEqualTo(5);
             assertThat(first.isBroken()).isFalse();
         }
-        assertThat(patient.firstHeld(9)).isEqualTo(Long.MAX_VALUE);
+        assertThat(patient.firstPinned(9)).isEqualTo(Long.MAX_VALUE);
     }
 }

@@ -164,7 +164,7 @@ class StoreLoaderTest {
     }
 
     @Test
-    void shouldBeTheStoreThatWasExported() throws Exception {
+    void shouldEqualTheExportedStore() throws Exception {
         for (int round = 0; round < 8; round++) {
             keys.clear();
             index = 0;
@@ -234,7 +234,7 @@ class StoreLoaderTest {
     }
 
     @Test
-    void shouldRefuseWhatNoStoreHolds() {
+    void shouldRefuseInvalidContent() {
         refuses("bucket key, key 01", to -> to.revision(new byte[] {1}, keyValue("a", 2, 2, 1)));
         refuses("not a revision", to -> to.revision(new byte[17], keyValue("a", 2, 2, 1)));
         refuses("not a revision", to -> to.revision(revision(-2, 0, false), keyValue("a", 2, 2, 1)));
@@ -261,7 +261,7 @@ class StoreLoaderTest {
      * compaction at that revision.
      */
     @Test
-    void shouldTakeABumpedRevision() throws Exception {
+    void shouldAcceptABumpedRevision() throws Exception {
         MemoryBackend.Disk disk = new MemoryBackend.Disk();
         try (StoreLoader loader = StoreLoader.open(StoreOptions.of(disk))) {
             loader.revision(revision(2, 0, false), keyValue("a", 2, 2, 1));
@@ -281,7 +281,7 @@ class StoreLoaderTest {
     }
 
     @Test
-    void shouldNotFillAStoreThatHoldsSomething() throws Exception {
+    void shouldRefuseANonEmptyBackend() throws Exception {
         MemoryBackend.Disk disk = new MemoryBackend.Disk();
         MvccStore.open(StoreOptions.of((Backend.Factory) disk)).close();
         assertThatThrownBy(() -> StoreLoader.open(StoreOptions.of(disk))).isInstanceOf(IllegalStateException.class);

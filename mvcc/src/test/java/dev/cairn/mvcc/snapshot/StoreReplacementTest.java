@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.InvalidContentException;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
@@ -14,6 +15,7 @@ import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.mvcc.store.StoreInternals;
 import dev.cairn.mvcc.testing.StoreCheck;
+import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -113,7 +115,7 @@ class StoreReplacementTest {
     }
 
     @Test
-    void shouldShowEachReaderOneRevisionOfOneHistory() throws Exception {
+    void shouldKeepReadsConsistentDuringReplacement() throws Exception {
         MvccStore leader = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
         StoreOptions here = StoreOptions.lmdb(directory.resolve("store"), 0).withFlush(0, 50, 1 << 20);
         MvccStore follower = MvccStore.open(here);
@@ -211,7 +213,10 @@ class StoreReplacementTest {
         Retired old;
         try (ReadView before = StoreInternals.state(follower).open()) {
             old = follower.replace(copy(leader, StoreOptions.lmdb(directory.resolve("aside"), 0)));
-            assertThat(before.keyValue(FIRST, 10)).isNotNull();
+            try (RangeCursor cursor = before.range(KeyRange.single(FIRST), 10)) {
+                assertThat(cursor.next()).isTrue();
+                assertThat(cursor.keyValue()).isNotEmpty();
+            }
             assertThat(follower.compactedRevision()).isEqualTo(25);
             assertThatThrownBy(() -> both(follower, 11)).isInstanceOf(KvException.class);
         }

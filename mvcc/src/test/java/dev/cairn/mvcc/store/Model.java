@@ -64,9 +64,9 @@ final class Model {
                 .setModRevision(revision.main())
                 .setCreateRevision(old == null ? revision.main() : old.getCreateRevision())
                 .setVersion(old == null ? 1 : old.getVersion() + 1);
-        KeyValue made = created.build();
-        history.add(new Change(revision, key, false, made.toByteString(), old == null ? null : previous(key)));
-        open.put(key, made);
+        KeyValue keyValue = created.build();
+        history.add(new Change(revision, key, false, keyValue.toByteString(), old == null ? null : previous(key)));
+        open.put(key, keyValue);
     }
 
     /** The key's newest version before the open revision; null if there is none or if it is a tombstone. */
@@ -113,11 +113,11 @@ final class Model {
         return states.get((int) revision);
     }
 
-    RangeResult range(RangeRequest request, NavigableMap<ByteString, KeyValue> state, long shown) {
+    RangeResult range(RangeRequest request, NavigableMap<ByteString, KeyValue> state, long headerRevision) {
         List<KeyValue> all = inRange(state, KeyRange.of(request.getKey(), request.getRangeEnd()));
         long count = all.size();
         if (request.getCountOnly()) {
-            return new RangeResult(shown, count, false, List.of());
+            return new RangeResult(headerRevision, count, false, List.of());
         }
         boolean filters = request.getMinModRevision() != 0
                 || request.getMaxModRevision() != 0
@@ -143,7 +143,7 @@ final class Model {
         // A stable sort, so that ties stay in key order, as in the store.
         kept.sort(order == SortOrder.DESCEND ? by.reversed() : by);
         boolean more = kept.size() > limit;
-        List<ByteString> shownKeyValues = new ArrayList<>();
+        List<ByteString> encoded = new ArrayList<>();
         for (KeyValue kv : more ? kept.subList(0, (int) limit) : kept) {
             KeyValue.Builder one = kv.toBuilder();
             if (request.getKeysOnly()) {
@@ -152,9 +152,9 @@ final class Model {
                     one.clearLease();
                 }
             }
-            shownKeyValues.add(one.build().toByteString());
+            encoded.add(one.build().toByteString());
         }
-        return new RangeResult(shown, count, more, shownKeyValues);
+        return new RangeResult(headerRevision, count, more, encoded);
     }
 
     /** The expected hash at a revision, given the compacted revision and the rules for what compaction keeps. */

@@ -48,7 +48,7 @@ class MvccStoreConcurrencyTest {
     Path directory;
 
     @Test
-    void shouldShowWholeRevisionsToReaders() throws Exception {
+    void shouldPublishRevisionsAtomically() throws Exception {
         StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, 1L << 30, tables))
                 .withFlush(1_000_000, 500, 2_000_000)
                 .withCompaction(200, 100_000)

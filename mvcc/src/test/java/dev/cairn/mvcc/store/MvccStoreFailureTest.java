@@ -33,7 +33,7 @@ class MvccStoreFailureTest {
     }
 
     @Test
-    void shouldTakeNoWritesAfterAFailedFlush() throws Exception {
+    void shouldRefuseWritesAfterAFailedFlush() throws Exception {
         List<Throwable> failures = new ArrayList<>();
         StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, 1 << 20, tables))
                 .onFailure(failures::add);

@@ -79,7 +79,7 @@ class MvccStoreModelTest {
 
     @ParameterizedTest
     @ValueSource(longs = {201, 202, 203, 204})
-    void shouldFollowLongChains(long seed) throws Exception {
+    void shouldEqualModelWithManyVersionsPerKey(long seed) throws Exception {
         run(new Run(new MemoryBackend.Disk(), seed, HOT_KEYS, false), seed, 1000);
     }
 
@@ -527,15 +527,15 @@ class MvccStoreModelTest {
         }
 
         private static Event event(Model.Change change) {
-            ByteString shown = change.encoded();
+            ByteString eventKeyValue = change.encoded();
             if (change.tombstone()) {
-                shown = KeyValue.newBuilder()
+                eventKeyValue = KeyValue.newBuilder()
                         .setKey(change.key())
                         .setModRevision(change.revision().main())
                         .build()
                         .toByteString();
             }
-            return new Event(change.tombstone(), change.key(), change.revision(), shown, change.previous());
+            return new Event(change.tombstone(), change.key(), change.revision(), eventKeyValue, change.previous());
         }
 
         private void range() throws KvException {

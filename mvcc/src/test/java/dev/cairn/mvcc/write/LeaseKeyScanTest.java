@@ -78,8 +78,8 @@ class LeaseKeyScanTest {
         } finally {
             run.store.close();
         }
-        assertThat(run.scansFinished).as("walks that came to their end").isGreaterThan(steps / 200);
-        assertThat(run.scansInterrupted).as("walks that ended with their store").isGreaterThan(steps / 400);
+        assertThat(run.scansFinished).as("scans that came to their end").isGreaterThan(steps / 200);
+        assertThat(run.scansInterrupted).as("scans that ended with their store").isGreaterThan(steps / 400);
     }
 
     private static final class Run {
@@ -156,15 +156,15 @@ class LeaseKeyScanTest {
                 reopen();
             } else if (what < 72) {
                 last = "attach all";
-                boolean ends = !StoreInternals.leaseScan(store).isOver();
+                boolean ends = !StoreInternals.leaseScan(store).isFinished();
                 store.attachAll();
-                assertThat(StoreInternals.leaseScan(store).isOver()).isTrue();
+                assertThat(StoreInternals.leaseScan(store).isFinished()).isTrue();
                 scansFinished += ends ? 1 : 0;
             } else {
                 last = "attach more";
-                boolean ends = !StoreInternals.leaseScan(store).isOver();
+                boolean ends = !StoreInternals.leaseScan(store).isFinished();
                 boolean more = store.attachMore();
-                assertThat(more).isEqualTo(!StoreInternals.leaseScan(store).isOver());
+                assertThat(more).isEqualTo(!StoreInternals.leaseScan(store).isFinished());
                 scansFinished += ends && !more ? 1 : 0;
             }
             check();
@@ -172,7 +172,7 @@ class LeaseKeyScanTest {
 
         private void check() {
             assertThat(leases.complete)
-                    .isEqualTo(StoreInternals.leaseScan(store).isOver());
+                    .isEqualTo(StoreInternals.leaseScan(store).isFinished());
             assertThat(leases.attached.keySet()).isEqualTo(expected.keySet());
             for (ByteString key : keys) {
                 for (Map.Entry<Long, Set<ByteString>> lease : expected.entrySet()) {
@@ -285,7 +285,7 @@ class LeaseKeyScanTest {
             }
             long lease = List.copyOf(expected.keySet()).get(random.nextInt(expected.size()));
             last = "revoke " + lease;
-            boolean ends = !StoreInternals.leaseScan(store).isOver();
+            boolean ends = !StoreInternals.leaseScan(store).isFinished();
             store.attachAll();
             scansFinished += ends ? 1 : 0;
             Set<ByteString> gone = Objects.requireNonNull(expected.remove(lease));
@@ -325,7 +325,7 @@ class LeaseKeyScanTest {
          */
         private void reopen() {
             last = "reopen";
-            scansInterrupted += StoreInternals.leaseScan(store).isOver() ? 0 : 1;
+            scansInterrupted += StoreInternals.leaseScan(store).isFinished() ? 0 : 1;
             finishFlush();
             store.flusher().flush();
             store.close();
@@ -432,7 +432,7 @@ class LeaseKeyScanTest {
     void shouldScanASmallStoreInOneStep() throws Exception {
         try (MvccStore store = MvccStore.open(StoreOptions.of(filled()))) {
             store.setLeases(LeaseAttachments.forgetful(lease -> false));
-            assertThat(StoreInternals.leaseScan(store).isOver()).isTrue();
+            assertThat(StoreInternals.leaseScan(store).isFinished()).isTrue();
             assertThat(store.attachMore()).isFalse();
         }
     }
@@ -445,7 +445,7 @@ class LeaseKeyScanTest {
         List<Throwable> reported = new ArrayList<>();
         try (MvccStore store = MvccStore.open(StoreOptions.of(disk).onFailure(reported::add))) {
             StoreInternals.setLeases(store, LeaseAttachments.forgetful(lease -> false), SMALL);
-            assertThat(StoreInternals.leaseScan(store).isOver()).isFalse();
+            assertThat(StoreInternals.leaseScan(store).isFinished()).isFalse();
             // Create, delete and change keys on both sides of the scan's position.
             int entry = STORED;
             for (int number : new int[] {1, STORED - 2}) {
@@ -461,7 +461,7 @@ class LeaseKeyScanTest {
                     .isInstanceOf(DamagedStoreException.class)
                     .hasMessageContaining("holds " + (STORED - 1) + " keys, expected " + STORED);
             assertThat(reported).singleElement().isInstanceOf(DamagedStoreException.class);
-            assertThat(StoreInternals.leaseScan(store).isOver()).isFalse();
+            assertThat(StoreInternals.leaseScan(store).isFinished()).isFalse();
             assertThatThrownBy(store::attachMore).isInstanceOf(DamagedStoreException.class);
         }
     }
@@ -484,7 +484,7 @@ class LeaseKeyScanTest {
             assertThat(store.attachMore()).isFalse();
 
             StoreInternals.setLeases(store, none, SMALL);
-            assertThat(StoreInternals.leaseScan(store).isOver()).isFalse();
+            assertThat(StoreInternals.leaseScan(store).isFinished()).isFalse();
             store.attachAll();
             assertThat(store.keys()).isEqualTo(STORED + 1);
         }

@@ -51,22 +51,23 @@ final class CompactingCopy {
             LmdbEnvironment from, LmdbEnvironment to, Iterable<TableRef> tables, DiskReserve reserve, LongConsumer pace)
             throws IOException {
         LmdbReader reader = from.takeReader();
-        MappedPages.Walk walk = from.pages().walk();
+        MappedPages.ReadTracker tracker = from.pages().tracker();
         try {
-            new CompactingCopy(to, reserve, pace).copyTables(from, reader, walk, tables);
+            new CompactingCopy(to, reserve, pace).copyTables(from, reader, tracker, tables);
         } finally {
-            walk.end();
-            from.giveBack(reader);
+            tracker.end();
+            from.returnReader(reader);
         }
     }
 
-    private void copyTables(LmdbEnvironment from, LmdbReader reader, MappedPages.Walk walk, Iterable<TableRef> tables)
+    private void copyTables(
+            LmdbEnvironment from, LmdbReader reader, MappedPages.ReadTracker tracker, Iterable<TableRef> tables)
             throws IOException {
         try {
             for (TableRef table : tables) {
                 try (Cursor<ByteBuffer> cursor = from.dbi(table).openCursor(reader.txn)) {
                     for (boolean at = cursor.first(); at; at = cursor.seek(SeekOp.MDB_NEXT)) {
-                        walk.passed(cursor.val());
+                        tracker.passed(cursor.val());
                         append(table, cursor.key(), cursor.val());
                     }
                 }

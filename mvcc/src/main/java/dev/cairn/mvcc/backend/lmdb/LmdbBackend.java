@@ -330,7 +330,7 @@ public final class LmdbBackend implements Backend {
                 if (!released) {
                     released = true;
                     environment.close();
-                    giveBack(file);
+                    freeSpaceOf(file);
                 }
             }
         }
@@ -390,12 +390,12 @@ public final class LmdbBackend implements Backend {
                 }
             } finally {
                 environment.close();
-                giveBack(replacedFile);
+                freeSpaceOf(replacedFile);
             }
         }
     }
 
-    private static void giveBack(@Nullable RetiredFile file) {
+    private static void freeSpaceOf(@Nullable RetiredFile file) {
         try (file) {
             if (file != null) {
                 file.giveBack();

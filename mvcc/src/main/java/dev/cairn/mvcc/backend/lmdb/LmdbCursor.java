@@ -12,17 +12,18 @@ import org.lmdbjava.SeekOp;
 final class LmdbCursor implements Cursor {
     private final org.lmdbjava.Cursor<ByteBuffer> cursor;
     private final ByteBuffer keyBuffer;
-    private final MappedPages.@Nullable Walk walk;
+    private final MappedPages.@Nullable ReadTracker tracker;
     private boolean closed;
 
     /**
      * @param keyBuffer the transaction's buffer for the key of a seek
-     * @param walk receives the values that are read; null if it is not needed
+     * @param tracker receives the values that are read; null if it is not needed
      */
-    LmdbCursor(org.lmdbjava.Cursor<ByteBuffer> cursor, ByteBuffer keyBuffer, MappedPages.@Nullable Walk walk) {
+    LmdbCursor(
+            org.lmdbjava.Cursor<ByteBuffer> cursor, ByteBuffer keyBuffer, MappedPages.@Nullable ReadTracker tracker) {
         this.cursor = cursor;
         this.keyBuffer = keyBuffer;
-        this.walk = walk;
+        this.tracker = tracker;
     }
 
     @Override
@@ -74,8 +75,8 @@ final class LmdbCursor implements Cursor {
     public ByteBuffer value() {
         checkOpen();
         ByteBuffer value = cursor.val();
-        if (walk != null) {
-            walk.passed(value);
+        if (tracker != null) {
+            tracker.passed(value);
         }
         return value;
     }

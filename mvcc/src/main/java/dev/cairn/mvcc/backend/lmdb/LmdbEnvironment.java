@@ -146,7 +146,7 @@ final class LmdbEnvironment {
         return reader;
     }
 
-    void giveBack(LmdbReader reader) {
+    void returnReader(LmdbReader reader) {
         reader.reset();
         idle.addFirst(reader);
     }

@@ -18,14 +18,14 @@ final class LmdbReadTxn implements ReadTxn {
     private final LmdbEnvironment environment;
     private final LmdbReader reader;
     private final ArrayDeque<LmdbCursor> cursors = new ArrayDeque<>(2);
-    private final MappedPages.Walk walk;
+    private final MappedPages.ReadTracker tracker;
     private boolean closed;
 
     LmdbReadTxn(LmdbBackend backend, LmdbEnvironment environment) {
         this.backend = backend;
         this.environment = environment;
         this.reader = environment.takeReader();
-        this.walk = environment.pages().walk();
+        this.tracker = environment.pages().tracker();
     }
 
     @Override
@@ -36,7 +36,7 @@ final class LmdbReadTxn implements ReadTxn {
                     .dbi(table)
                     .get(reader.txn, reader.keyBuffer.clear().put(key).flip());
             if (value != null) {
-                walk.found(value.remaining());
+                tracker.found(value.remaining());
             }
             return value;
         } catch (LmdbException e) {
@@ -47,7 +47,7 @@ final class LmdbReadTxn implements ReadTxn {
     @Override
     public Cursor cursor(TableRef table) {
         checkOpen();
-        LmdbCursor cursor = new LmdbCursor(environment.dbi(table).openCursor(reader.txn), reader.keyBuffer, walk);
+        LmdbCursor cursor = new LmdbCursor(environment.dbi(table).openCursor(reader.txn), reader.keyBuffer, tracker);
         cursors.push(cursor);
         return cursor;
     }
@@ -71,11 +71,11 @@ final class LmdbReadTxn implements ReadTxn {
         }
         closed = true;
         try {
-            walk.end();
+            tracker.end();
             for (LmdbCursor cursor = cursors.poll(); cursor != null; cursor = cursors.poll()) {
                 cursor.close();
             }
-            environment.giveBack(reader);
+            environment.returnReader(reader);
         } finally {
             backend.released(environment);
         }

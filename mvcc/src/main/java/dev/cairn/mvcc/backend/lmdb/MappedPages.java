@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * resident. They stay in the kernel's page cache, and mapping one of them again takes less than a microsecond.
  *
  * <p>Linux only. On other systems, and if the map cannot be found, nothing is unmapped. Thread-safe. However, a
- * {@link Walk} may only be used while its transaction keeps the environment open, because the address range may be
+ * {@link ReadTracker} may only be used while its transaction keeps the environment open, because the address range may be
  * reused afterwards.
  */
 final class MappedPages {
@@ -109,7 +109,7 @@ final class MappedPages {
      * Adds up the bytes that one transaction reads. The first few records are not counted, so that reads of single keys
      * cause no work. Confined to the transaction's thread.
      */
-    final class Walk {
+    final class ReadTracker {
         private static final int FREE_BYTES = 16 << 10;
         private static final int REPORT_INTERVAL_BYTES = 256 << 10;
 
@@ -186,8 +186,8 @@ final class MappedPages {
     }
 
     /** The counter of a transaction that keeps the environment open. */
-    Walk walk() {
-        return new Walk();
+    ReadTracker tracker() {
+        return new ReadTracker();
     }
 
     private void request(long offset) {

@@ -65,7 +65,7 @@ class LmdbBackendTest extends BackendContractTest {
     }
 
     @Test
-    void shouldGiveItsSpaceBackWhenAnotherHasItsPlace() throws Exception {
+    void shouldFreeItsDiskSpaceAfterReplacement() throws Exception {
         Path place = directory.resolve("place");
         Backend before = LmdbBackend.open(place, 1L << 30, TABLES);
         fill(before);
@@ -106,7 +106,7 @@ class LmdbBackendTest extends BackendContractTest {
     }
 
     @Test
-    void shouldRefuseToCopyWhatItDoesNotKnow() {
+    void shouldRefuseToCopyUnknownTables() {
         Path newer = directory.resolve("newer");
         List<TableRef> more = List.of(FIRST, SECOND, new TableRef(2, "third"));
         LmdbBackend.open(newer, 1L << 30, more).close();
@@ -145,7 +145,7 @@ class LmdbBackendTest extends BackendContractTest {
     }
 
     @Test
-    void shouldTakeAPartOfTheAddressesThatThereAre() {
+    void shouldMapAFractionOfALimitedAddressSpace() {
         // No processor has such a large address space.
         long more = 1L << 62;
         try (Backend backend = LmdbBackend.open(directory.resolve("part"), new MapSize(1 << 20, more), TABLES)) {

@@ -194,7 +194,7 @@ class DeferredResponseTest {
     }
 
     @Test
-    void shouldWriteTheSameWhenTheResponseIsNotRead() throws KvException {
+    void shouldWriteTheSameWhenTheResponseIsNotNeeded() throws KvException {
         for (int round = 0; round < 300; round++) {
             TxnRequest txn = txn(0, false);
             whole.txn(txn);

@@ -170,7 +170,7 @@ final class RevisionArchive {
         abandonSegment();
         RevisionTail open = tail;
         if (open != null) {
-            open.back();
+            open.rewind();
         }
     }
 
