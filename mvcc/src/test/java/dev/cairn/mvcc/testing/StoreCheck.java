@@ -120,9 +120,9 @@ public final class StoreCheck {
             records.forEach((revision, record) -> {
                 // A tombstone below the compacted revision may already be missing in idx before it is removed.
                 if (!(record.tombstone() && revision.main() < compacted)) {
-                    assertThat(named)
-                            .as("every version is the newest or has one behind it")
-                            .contains(revision);
+                    assertThat(named.contains(revision))
+                            .as("%s is the newest version or has a successor", revision)
+                            .isTrue();
                 }
             });
             checkNodes(txn);
