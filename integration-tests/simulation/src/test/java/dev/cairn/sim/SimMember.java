@@ -394,7 +394,7 @@ final class SimMember implements SimNetwork.Host {
         public VersionMonitor.MemberVersions versions() {
             return (members, answer) -> {
                 boolean all = members.members().stream().allMatch(member -> network.isConnected(id(), member.id()));
-                execute(() -> answer.accept(all ? ServerVersion.own() : null));
+                execute(() -> answer.accept(all ? ServerVersion.current() : null));
             };
         }
 

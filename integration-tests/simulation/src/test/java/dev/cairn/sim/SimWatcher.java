@@ -47,7 +47,7 @@ final class SimWatcher {
     }
 
     void start() {
-        look();
+        check();
     }
 
     /** While it is steady, it does not change the member at random. */
@@ -72,7 +72,7 @@ final class SimWatcher {
         next = first;
     }
 
-    private void look() {
+    private void check() {
         scheduler.after(LOOK_NANOS / 2 + random.nextLong(LOOK_NANOS), "watcher", () -> {
             Connection now = connection;
             if (now != null && now.isOpen() && !steady && random.nextInt(25) == 0) {
@@ -85,7 +85,7 @@ final class SimWatcher {
                 // Not while all is quiet: the request would make the member look for events again.
                 now.askProgress();
             }
-            look();
+            check();
         });
     }
 

@@ -35,7 +35,7 @@ final class DebugVariables {
         variables.put("file_descriptor_limit", String.format("%.0f", Metrics.openFilesMax()));
         variables.put("memstats", memory());
         CompletableFuture<Map<String, String>> read = new CompletableFuture<>();
-        raft.look(Completion.of(
+        raft.status(Completion.of(
                 status -> {
                     variables.put("raft.status", text(status));
                     read.complete(variables);

@@ -59,7 +59,7 @@ import dev.cairn.server.tls.PeerTls;
 import dev.cairn.server.tracing.Tracing;
 import dev.cairn.server.version.VersionMonitor;
 import dev.cairn.threads.ThreadOwner;
-import dev.cairn.v2.admin.AdminPages;
+import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.StoreCounters;
 import dev.cairn.v2.http.SystemClocks;
 import io.grpc.ServerServiceDefinition;
@@ -267,7 +267,7 @@ public final class EtcdServer implements AutoCloseable {
         List<Duty> duties = new ArrayList<>(core.duties());
         duties.add(PeriodicDuties.every(HOUSEKEEPING_NANOS, now, services.renewals()::doWork));
         duties.add(PeriodicDuties.onlyEvery(
-                TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), now, services.leaderWatch()::look));
+                TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), now, services.leaderWatch()::check));
         duties.addAll(administration.duties(now));
         if (v2Api != null) {
             duties.add(PeriodicDuties.onlyEvery(SWEEPING_NANOS, now, v2Api::sweep));
@@ -295,12 +295,12 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     private V2Api v2Api(ServerConfig config, Metrics metrics, Tracing tracing) {
-        AdminPages.Users users = logins.forV2();
-        AdminPages admin = new AdminPages(
+        AdminHandlers.Users users = logins.forV2();
+        AdminHandlers admin = new AdminHandlers(
                 core.replication().cluster(),
                 core.replication().status(),
                 services.reconfiguration(),
-                new AdminPages.Statistics(
+                new AdminHandlers.Statistics(
                         config.name(), peers.traffic(), new StoreCounters(metrics.server.leaseExpiredTotal::value, () ->
                                 (long) metrics.mvcc.watcherTotal.value())),
                 users,

@@ -11,7 +11,7 @@ import dev.cairn.server.rpc.PasswordLogin;
 import dev.cairn.server.rpc.TracedProposer;
 import dev.cairn.server.tracing.Tracing;
 import dev.cairn.threads.ThreadOwner;
-import dev.cairn.v2.admin.AdminPages;
+import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.Requesters;
 import java.security.SecureRandom;
 import java.util.concurrent.ExecutorService;
@@ -51,10 +51,10 @@ final class Logins implements AutoCloseable {
     }
 
     /** The parts that the v2 API needs for users. */
-    AdminPages.Users forV2() {
+    AdminHandlers.Users forV2() {
         AccessControl control = core.accessControl();
         Requesters requesters = new Requesters(control.users(), control.access(), verifier);
-        return new AdminPages.Users(control.users(), requesters, hasher, passwords);
+        return new AdminHandlers.Users(control.users(), requesters, hasher, passwords);
     }
 
     void register(QueueMetrics queueMetrics) {

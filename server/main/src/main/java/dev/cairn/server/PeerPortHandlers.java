@@ -1,13 +1,13 @@
 package dev.cairn.server;
 
 import dev.cairn.server.api.EtcdVersion;
-import dev.cairn.server.corruption.OwnHashes;
+import dev.cairn.server.corruption.LocalHashes;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.Pages;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.peer.LeaseForwarding;
-import dev.cairn.server.peer.PeerPages;
+import dev.cairn.server.peer.PeerHandlers;
 
 /** The HTTP content of the peer port. */
 final class PeerPortHandlers {
@@ -15,9 +15,9 @@ final class PeerPortHandlers {
 
     static HttpHandler of(EtcdServer server) {
         Cluster cluster = server.cluster();
-        PeerPages pages = new PeerPages(
+        PeerHandlers pages = new PeerHandlers(
                 cluster,
-                OwnHashes.of(server.store()),
+                LocalHashes.of(server.store()),
                 server.reads(),
                 server.promotion(),
                 () -> cluster.view().downgradeTarget() != null,

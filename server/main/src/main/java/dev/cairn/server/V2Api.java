@@ -23,11 +23,11 @@ import dev.cairn.server.tracing.Tracing;
 import dev.cairn.v2.Clocks;
 import dev.cairn.v2.Layout;
 import dev.cairn.v2.V3Store;
-import dev.cairn.v2.admin.AdminPages;
-import dev.cairn.v2.admin.AuditedPages;
+import dev.cairn.v2.admin.AdminHandlers;
+import dev.cairn.v2.admin.AuditedHandler;
 import dev.cairn.v2.admin.Requesters;
 import dev.cairn.v2.http.ExpiredDirectorySweeper;
-import dev.cairn.v2.http.KeyPages;
+import dev.cairn.v2.http.KeyHandlers;
 import dev.cairn.v2.http.MemberV3Store;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -46,8 +46,8 @@ final class V2Api {
     private final MemberCore core;
     private final Executor readers;
     private final LocalCalls.Services services;
-    private final KeyPages pages;
-    private final AdminPages admin;
+    private final KeyHandlers pages;
+    private final AdminHandlers admin;
     private final Requesters requesters;
     private final ExpiredDirectorySweeper sweeper;
 
@@ -59,7 +59,7 @@ final class V2Api {
             Tracing tracing,
             FairReads readers,
             Renewals renewals,
-            AdminPages admin,
+            AdminHandlers admin,
             Requesters requesters,
             Clocks clocks) {
         this.core = core;
@@ -71,7 +71,7 @@ final class V2Api {
                 TracedProposer.of(tracing, new CallerProposer(core.replication().internalProposer(), asRoot));
         StoreServices store = StoreServices.of(config, core, peers, metrics, readers, asRoot, proposer);
         services = new LocalCalls.Services(List.of(store.kv(), store.watch(), store.lease()), renewals);
-        pages = new KeyPages(
+        pages = new KeyHandlers(
                 Long.toHexString(core.stateMachine().headers().clusterId()),
                 (request, asked) -> requesters.permits(request, asked.recursive()),
                 admin.operations(),
@@ -82,7 +82,7 @@ final class V2Api {
 
     /** Adds the audit of the v2 API to a handler. */
     HttpHandler audited(HttpHandler handler, AuditLog audit) {
-        return audit.isEnabled() ? new AuditedPages(handler, requesters, audit) : handler;
+        return audit.isEnabled() ? new AuditedHandler(handler, requesters, audit) : handler;
     }
 
     void addTo(Router router) {

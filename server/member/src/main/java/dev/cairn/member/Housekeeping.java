@@ -14,7 +14,7 @@ import dev.cairn.server.config.FeatureGate;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.corruption.CorruptionCheck;
 import dev.cairn.server.corruption.CorruptionDuty;
-import dev.cairn.server.corruption.OwnHashes;
+import dev.cairn.server.corruption.LocalHashes;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.meter.QueueMetrics;
 import dev.cairn.server.thread.Duty;
@@ -68,7 +68,7 @@ public final class Housekeeping implements AutoCloseable {
         check = new CorruptionCheck(
                 memberId,
                 timeout,
-                OwnHashes.of(store),
+                LocalHashes.of(store),
                 environment.hashes(replication.cluster(), timeout),
                 replication.reads(),
                 this::raiseCorrupt);

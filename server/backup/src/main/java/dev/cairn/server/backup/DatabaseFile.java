@@ -135,9 +135,9 @@ public final class DatabaseFile implements TableSource, AutoCloseable {
         } catch (IllegalStateException | IllegalArgumentException e) {
             throw new IOException(path + " has an invalid storage version: " + e.getMessage(), e);
         }
-        if (ServerVersion.own().isOlderThan(version)) {
+        if (ServerVersion.current().isOlderThan(version)) {
             throw new IOException(path + " has storage version " + version + ", which is newer than this release's "
-                    + ServerVersion.own());
+                    + ServerVersion.current());
         }
     }
 

@@ -121,9 +121,9 @@ final class DatabaseImport {
         } catch (IllegalStateException | IllegalArgumentException e) {
             throw new IOException(database + " has invalid storage version '" + named + "'", e);
         }
-        if (ServerVersion.own().isOlderThan(version)) {
+        if (ServerVersion.current().isOlderThan(version)) {
             throw new IOException(database + " has storage version " + named + ", which is newer than this server's "
-                    + ServerVersion.own());
+                    + ServerVersion.current());
         }
     }
 

@@ -256,9 +256,9 @@ public final class Recovery {
             throw new StartException("membership: too many learner members in cluster");
         }
         String version = members.version();
-        if (version != null && ServerVersion.own().isOlderThan(ServerVersion.require(version))) {
+        if (version != null && ServerVersion.current().isOlderThan(ServerVersion.require(version))) {
             throw new StartException("invalid downgrade; server version is lower than determined cluster version: "
-                    + ServerVersion.own() + " < " + version);
+                    + ServerVersion.current() + " < " + version);
         }
         return members;
     }

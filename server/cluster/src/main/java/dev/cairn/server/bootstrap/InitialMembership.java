@@ -63,12 +63,12 @@ final class InitialMembership {
     /** The cluster to found. */
     Membership found() throws StartException, InterruptedException {
         Map<String, List<EtcdUrl>> named = configured();
-        List<EtcdUrl> own = named.get(config.name());
-        if (own == null) {
+        List<EtcdUrl> local = named.get(config.name());
+        if (local == null) {
             throw unknownName();
         }
         Optional<String> error = AdvertisedUrls.error(
-                config.name(), own, config.initialAdvertisePeerUrls(), new PeerUrlComparison(services.names()));
+                config.name(), local, config.initialAdvertisePeerUrls(), new PeerUrlComparison(services.names()));
         if (error.isPresent()) {
             throw new StartException(error.get());
         }
@@ -91,12 +91,12 @@ final class InitialMembership {
     }
 
     /** The founding members that are registered at the discovery service, including this one. */
-    private List<Member> discovered(long self, Map<String, List<EtcdUrl>> own)
+    private List<Member> discovered(long self, Map<String, List<EtcdUrl>> local)
             throws StartException, InterruptedException {
         Optional<DiscoverySettings> service = config.discovery();
         Map<String, List<EtcdUrl>> found;
         try {
-            String text = InitialCluster.text(own);
+            String text = InitialCluster.text(local);
             if (service.isPresent()) {
                 LOG.info("Bootstrapping cluster using v3 discovery.");
                 text = Registry.join(service.get(), services.loops(), self, text);
@@ -334,13 +334,13 @@ final class InitialMembership {
             throws StartException, InterruptedException {
         List<Member> others =
                 members.stream().filter(member -> member.id() != self).toList();
-        ServerVersion own = ServerVersion.own();
-        ServerVersion highest = own;
+        ServerVersion local = ServerVersion.current();
+        ServerVersion highest = local;
         ServerVersion lowest = ServerVersion.require(OLDEST_CLUSTER);
         if (haveQuorum(members, others) && peers.downgradeEnabled(others, limit)) {
             // During a downgrade, only the next minor release, from which the cluster is downgraded to this one, is
             // compatible.
-            highest = ServerVersion.require(own.major() + "." + (own.minor() + 1) + ".0");
+            highest = ServerVersion.require(local.major() + "." + (local.minor() + 1) + ".0");
             lowest = highest;
         }
         boolean fits = false;

@@ -91,10 +91,10 @@ public final class Registry {
 
     private String join(DiscoveryService service, long memberId, String urls)
             throws DiscoveryFailure, InterruptedException {
-        String own = members() + "/" + MemberIdentity.hex(memberId);
-        check(service, own);
-        register(service, own, urls);
-        Found found = check(service, own);
+        String memberKey = members() + "/" + MemberIdentity.hex(memberId);
+        check(service, memberKey);
+        register(service, memberKey, urls);
+        Found found = check(service, memberKey);
         List<Founder> founders = new ArrayList<>(found.founders());
         long revision = found.revision();
         while (founders.size() < found.size()) {
@@ -114,7 +114,7 @@ public final class Registry {
                         .addKeyValue("error", e.getMessage())
                         .log();
                 pause("cluster status check");
-                found = check(service, own);
+                found = check(service, memberKey);
                 founders = new ArrayList<>(found.founders());
                 revision = found.revision();
             }
@@ -127,7 +127,7 @@ public final class Registry {
     }
 
     /** Reads the content of the service; repeats until it responds. */
-    private Found check(DiscoveryService service, String own) throws DiscoveryFailure, InterruptedException {
+    private Found check(DiscoveryService service, String memberKey) throws DiscoveryFailure, InterruptedException {
         while (true) {
             RangeResponse size = read(service, base + "/_config/size", "");
             if (size != null) {
@@ -139,7 +139,7 @@ public final class Registry {
                     members.getKvsList().forEach(pair -> add(founders, pair));
                     boolean registered = founders.stream()
                             .limit(wanted)
-                            .anyMatch(founder -> founder.key().equals(own));
+                            .anyMatch(founder -> founder.key().equals(memberKey));
                     if (!registered && founders.size() >= wanted) {
                         throw new DiscoveryFailure("discovery: cluster is full");
                     }
@@ -187,22 +187,22 @@ public final class Registry {
         }
     }
 
-    private void register(DiscoveryService service, String own, String urls) throws InterruptedException {
+    private void register(DiscoveryService service, String memberKey, String urls) throws InterruptedException {
         while (true) {
             try {
                 service.put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(own))
+                        .setKey(ByteString.copyFromUtf8(memberKey))
                         .setValue(ByteString.copyFromUtf8(urls))
                         .build());
                 failures = 0;
                 line(LOG.atInfo(), "register member itself successfully")
-                        .addKeyValue("memberKey", own)
+                        .addKeyValue("memberKey", memberKey)
                         .addKeyValue("memberInfo", urls)
                         .log();
                 return;
             } catch (DiscoveryFailure e) {
                 line(LOG.atWarn(), "failed to register members itself to the discovery service")
-                        .addKeyValue("memberKey", own)
+                        .addKeyValue("memberKey", memberKey)
                         .addKeyValue("error", e.getMessage())
                         .log();
                 pause("register member itself");

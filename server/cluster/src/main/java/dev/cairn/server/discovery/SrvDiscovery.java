@@ -99,11 +99,11 @@ public final class SrvDiscovery {
     }
 
     private Answer ask(String scheme, String service) {
-        Map<String, EtcdUrl> own = new HashMap<>();
+        Map<String, EtcdUrl> advertisedByAddress = new HashMap<>();
         List<Names.Service> services;
         try {
             for (EtcdUrl url : advertised) {
-                own.put(place(url.host(), url.port()), url);
+                advertisedByAddress.put(place(url.host(), url.port()), url);
             }
         } catch (UnknownNameException e) {
             return new Answer(List.of(), String.valueOf(e.getMessage()));
@@ -123,7 +123,7 @@ public final class SrvDiscovery {
                     : offered.target();
             EtcdUrl self;
             try {
-                self = own.get(place(host, offered.port()));
+                self = advertisedByAddress.get(place(host, offered.port()));
             } catch (UnknownNameException e) {
                 error = String.valueOf(e.getMessage());
                 continue;

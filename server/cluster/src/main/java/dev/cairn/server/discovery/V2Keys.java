@@ -33,7 +33,7 @@ final class V2Keys {
      * @param children the keys in a directory
      * @param index the index of the store at that time
      */
-    record Answer(int error, String message, @Nullable Node node, List<Node> children, long index) {}
+    record Response(int error, String message, @Nullable Node node, List<Node> children, long index) {}
 
     private static final Duration DIAL_LIMIT = Duration.ofSeconds(30);
     private static final Duration REQUEST_LIMIT = Duration.ofSeconds(5);
@@ -93,12 +93,12 @@ final class V2Keys {
     }
 
     /** @param name relative to the directory; empty for the directory itself */
-    Answer get(String name) throws IOException, DiscoveryFailure {
+    Response get(String name) throws IOException, DiscoveryFailure {
         return ask("GET", name + "?quorum=false&recursive=false&sorted=false", "", REQUEST_LIMIT);
     }
 
     /** Creates a key that does not exist yet. */
-    Answer create(String name, String value) throws IOException, DiscoveryFailure {
+    Response create(String name, String value) throws IOException, DiscoveryFailure {
         return ask(
                 "PUT",
                 name + "?prevExist=false",
@@ -107,11 +107,12 @@ final class V2Keys {
     }
 
     /** Waits without a timeout for the first change at or after an index. */
-    Answer await(String name, boolean recursive, long index) throws IOException, DiscoveryFailure {
+    Response await(String name, boolean recursive, long index) throws IOException, DiscoveryFailure {
         return ask("GET", name + "?recursive=" + recursive + "&wait=true&waitIndex=" + index, "", Duration.ZERO);
     }
 
-    private Answer ask(String method, String target, String form, Duration limit) throws IOException, DiscoveryFailure {
+    private Response ask(String method, String target, String form, Duration limit)
+            throws IOException, DiscoveryFailure {
         URL url = new URL(directory.getScheme() + "://" + authority() + directory.getRawPath() + target);
         HttpURLConnection connection = (HttpURLConnection) url.openConnection(proxy);
         try {
@@ -167,7 +168,7 @@ final class V2Keys {
         }
     }
 
-    private static Answer decode(String text, long index) throws DiscoveryFailure {
+    private static Response decode(String text, long index) throws DiscoveryFailure {
         Object json;
         try {
             json = JsonTree.parse(text, ConfigException::new);
@@ -178,7 +179,7 @@ final class V2Keys {
             throw new DiscoveryFailure("discovery: bad discovery endpoint");
         }
         if (fields.get("errorCode") != null) {
-            return new Answer(
+            return new Response(
                     (int) number(fields, "errorCode"),
                     text(fields, "message") + " (" + text(fields, "cause") + ")",
                     null,
@@ -196,7 +197,7 @@ final class V2Keys {
                 }
             }
         }
-        return new Answer(0, "", node(node), children, index);
+        return new Response(0, "", node(node), children, index);
     }
 
     private static Node node(Map<?, ?> fields) {

@@ -87,12 +87,12 @@ public final class V2Registry {
     private record Found(long size, List<V2Keys.Node> founders, long index) {}
 
     private final V2Keys keys;
-    private final String own;
+    private final String memberKey;
     private int failures;
 
-    private V2Registry(V2Keys keys, String own) {
+    private V2Registry(V2Keys keys, String memberKey) {
         this.keys = keys;
-        this.own = own;
+        this.memberKey = memberKey;
     }
 
     /**
@@ -139,9 +139,9 @@ public final class V2Registry {
     /** Reads the content of the service; repeats until it responds. */
     private Found check() throws Failed, DiscoveryFailure, InterruptedException {
         while (true) {
-            V2Keys.Answer configured = read(CONFIG + "/size");
+            V2Keys.Response configured = read(CONFIG + "/size");
             long size = configured == null ? 0 : size(configured);
-            V2Keys.Answer members = configured == null ? null : read("");
+            V2Keys.Response members = configured == null ? null : read("");
             if (members != null) {
                 failures = 0;
                 Found found = new Found(size, founders(members), members.index());
@@ -159,10 +159,10 @@ public final class V2Registry {
     }
 
     private boolean isOwn(V2Keys.Node founder) {
-        return founder.key().endsWith(own);
+        return founder.key().endsWith(memberKey);
     }
 
-    private static long size(V2Keys.Answer answer) throws Failed {
+    private static long size(V2Keys.Response answer) throws Failed {
         V2Keys.Node node = answer.node();
         if (node == null) {
             throw new Failed(
@@ -181,7 +181,7 @@ public final class V2Registry {
         throw new Failed("discovery: size key is bad");
     }
 
-    private static List<V2Keys.Node> founders(V2Keys.Answer members) throws Failed {
+    private static List<V2Keys.Node> founders(V2Keys.Response members) throws Failed {
         if (members.node() == null) {
             throw new Failed(members.error() + ": " + members.message());
         }
@@ -192,7 +192,7 @@ public final class V2Registry {
     }
 
     /** Returns null when the service did not respond. */
-    private V2Keys.@Nullable Answer read(String name) throws DiscoveryFailure {
+    private V2Keys.@Nullable Response read(String name) throws DiscoveryFailure {
         try {
             return keys.get(name);
         } catch (IOException e) {
@@ -208,7 +208,7 @@ public final class V2Registry {
         boolean unknown = false;
         while (true) {
             try {
-                V2Keys.Answer created = keys.create(own, urls);
+                V2Keys.Response created = keys.create(memberKey, urls);
                 if (created.error() == 0) {
                     return;
                 }
@@ -231,7 +231,7 @@ public final class V2Registry {
     }
 
     private boolean isRegistered(String urls) throws IOException, DiscoveryFailure {
-        V2Keys.Node node = keys.get(own).node();
+        V2Keys.Node node = keys.get(memberKey).node();
         return node != null && node.value().equals(urls);
     }
 
@@ -246,7 +246,7 @@ public final class V2Registry {
                     .addKeyValue("found-peers", founders.size())
                     .addKeyValue("needed-peers", found.size() - founders.size())
                     .log();
-            V2Keys.Answer change = next(index);
+            V2Keys.Response change = next(index);
             V2Keys.Node node = change == null ? null : change.node();
             if (node == null || change == null) {
                 pause("waiting for other nodes");
@@ -270,7 +270,7 @@ public final class V2Registry {
     }
 
     /** Returns null when the service did not respond, or no longer has the changes after the index. */
-    private V2Keys.@Nullable Answer next(long index) throws DiscoveryFailure {
+    private V2Keys.@Nullable Response next(long index) throws DiscoveryFailure {
         try {
             return keys.await("", true, index);
         } catch (IOException e) {

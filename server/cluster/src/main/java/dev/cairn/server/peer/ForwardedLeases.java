@@ -66,7 +66,7 @@ public final class ForwardedLeases implements LeaderLessor {
         new Attempts<Long>(LeaseForwarding.RENEW, body, completion) {
             @Override
             @Nullable
-            Long own() {
+            Long serveLocally() {
                 if (status.appliedIndex() < status.committedIndex()) {
                     // The revocation of the lease may be committed but not applied yet.
                     return null;
@@ -98,7 +98,7 @@ public final class ForwardedLeases implements LeaderLessor {
         new Attempts<LeaseTimeToLiveResponse>(LeaseForwarding.TIME_TO_LIVE, body, completion) {
             @Override
             @Nullable
-            LeaseTimeToLiveResponse own() {
+            LeaseTimeToLiveResponse serveLocally() {
                 try {
                     TimeToLive left = lessor.timeToLive(request.getID(), System.nanoTime());
                     List<ByteString> keys = request.getKeys() ? lessor.attachedKeys(request.getID()) : List.of();
@@ -145,7 +145,7 @@ public final class ForwardedLeases implements LeaderLessor {
         }
 
         /** The result of this member's own lessor, if it has become the leader; null if it is not available yet. */
-        abstract @Nullable V own();
+        abstract @Nullable V serveLocally();
 
         abstract V unknown();
 
@@ -158,7 +158,7 @@ public final class ForwardedLeases implements LeaderLessor {
                 return;
             }
             if (leader == cluster.identity().memberId()) {
-                V answer = own();
+                V answer = serveLocally();
                 if (answer == null) {
                     again();
                 } else {

@@ -75,7 +75,7 @@ public final class ForwardedPromotion implements Promotion {
         requests.post(
                         leader.id(),
                         urls.get(at),
-                        PeerPages.PROMOTE + Long.toUnsignedString(id),
+                        PeerHandlers.PROMOTE + Long.toUnsignedString(id),
                         token == null ? Map.of() : Map.of("Authorization", token),
                         new byte[0],
                         deadlineNanos)

@@ -180,10 +180,10 @@ public final class LeaseForwarding {
     }
 
     private static CompletionStage<HttpAnswer> error(int status, String text) {
-        return PeerPages.now(HttpAnswer.plain(status, text + "\n"));
+        return PeerHandlers.now(HttpAnswer.plain(status, text + "\n"));
     }
 
     private static CompletionStage<HttpAnswer> protobuf(MessageLite message) {
-        return PeerPages.now(HttpAnswer.of(200, "application/protobuf", message.toByteArray()));
+        return PeerHandlers.now(HttpAnswer.of(200, "application/protobuf", message.toByteArray()));
     }
 }

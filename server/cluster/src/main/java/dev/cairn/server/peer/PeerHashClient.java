@@ -39,8 +39,8 @@ public final class PeerHashClient implements PeerHashes {
     }
 
     @Override
-    public List<Answer> at(long revision) {
-        List<Answer> answers = new ArrayList<>();
+    public List<Response> at(long revision) {
+        List<Response> answers = new ArrayList<>();
         for (Member member : cluster.view().members()) {
             if (member.id() != cluster.identity().memberId()
                     && !member.peerUrls().isEmpty()) {
@@ -50,12 +50,12 @@ public final class PeerHashClient implements PeerHashes {
         return answers;
     }
 
-    private Answer ask(Member member, long revision) {
+    private Response ask(Member member, long revision) {
         Failure last = Failure.UNREACHABLE;
         for (String url : member.peerUrls()) {
             Reply reply = ask(url, revision);
             if (reply.hash() != null) {
-                return Answer.of(member.id(), member.peerUrls(), reply.hash());
+                return Response.of(member.id(), member.peerUrls(), reply.hash());
             }
             last = reply.failure() == null ? Failure.UNREACHABLE : reply.failure();
             LOG.atWarn()
@@ -68,18 +68,18 @@ public final class PeerHashClient implements PeerHashes {
                     .addKeyValue("error", reply.error())
                     .log();
         }
-        return Answer.failed(member.id(), member.peerUrls(), last);
+        return Response.failed(member.id(), member.peerUrls(), last);
     }
 
     private Reply ask(String url, long revision) {
         Map<String, String> headers = Map.of(
                 "Content-Type",
                 "application/json",
-                PeerPages.CLUSTER_ID,
+                PeerHandlers.CLUSTER_ID,
                 MemberIdentity.hex(cluster.identity().clusterId()));
         byte[] question = HashKvFormat.question(revision).getBytes(StandardCharsets.UTF_8);
         try {
-            PeerClient.Reply answer = client.ask("GET", url, PeerPages.HASH_KV, headers, question, requestLimit)
+            PeerClient.Reply answer = client.ask("GET", url, PeerHandlers.HASH_KV, headers, question, requestLimit)
                     .get();
             String body = new String(answer.body(), StandardCharsets.UTF_8);
             return answer.status() == 200
@@ -96,13 +96,13 @@ public final class PeerHashClient implements PeerHashes {
     }
 
     private static Failure failureOf(int status, String body) {
-        if (status == 400 && body.contains(PeerPages.COMPACTED)) {
+        if (status == 400 && body.contains(PeerHandlers.COMPACTED)) {
             return Failure.COMPACTED;
         }
-        if (status == 400 && body.contains(PeerPages.FUTURE_REVISION)) {
+        if (status == 400 && body.contains(PeerHandlers.FUTURE_REVISION)) {
             return Failure.FUTURE_REVISION;
         }
-        if (status == 412 && body.contains(PeerPages.CLUSTER_ID_MISMATCH)) {
+        if (status == 412 && body.contains(PeerHandlers.CLUSTER_ID_MISMATCH)) {
             return Failure.CLUSTER_ID_MISMATCH;
         }
         return Failure.UNREACHABLE;

@@ -26,16 +26,16 @@ public final class PeerReports implements MemberReports {
 
     private final Cluster cluster;
     private final PeerClient client;
-    private final Function<ReportRequest, MemberReport> own;
+    private final Function<ReportRequest, MemberReport> localReport;
 
-    public PeerReports(Cluster cluster, PeerClient client, Function<ReportRequest, MemberReport> own) {
+    public PeerReports(Cluster cluster, PeerClient client, Function<ReportRequest, MemberReport> localReport) {
         this.cluster = cluster;
         this.client = client;
-        this.own = own;
+        this.localReport = localReport;
     }
 
     public void addTo(Router router) {
-        router.any(PATH, request -> PeerPages.now(respond(request)));
+        router.any(PATH, request -> PeerHandlers.now(respond(request)));
     }
 
     private HttpAnswer respond(HttpRequest request) {
@@ -43,7 +43,7 @@ public final class PeerReports implements MemberReports {
             return HttpAnswer.of(
                     200,
                     "application/protobuf",
-                    own.apply(ReportRequest.parseFrom(request.body())).toByteArray());
+                    localReport.apply(ReportRequest.parseFrom(request.body())).toByteArray());
         } catch (InvalidProtocolBufferException e) {
             return HttpAnswer.plain(400, "error unmarshalling request\n");
         }
@@ -55,7 +55,7 @@ public final class PeerReports implements MemberReports {
         for (Member member : cluster.view().members()) {
             rows.add(
                     member.id() == cluster.identity().memberId()
-                            ? CompletableFuture.completedFuture(rowOf(member, own.apply(request)))
+                            ? CompletableFuture.completedFuture(rowOf(member, localReport.apply(request)))
                             : ask(member, request, 0));
         }
         return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))

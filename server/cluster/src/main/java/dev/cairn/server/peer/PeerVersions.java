@@ -53,7 +53,7 @@ public final class PeerVersions implements VersionMonitor.MemberVersions {
     }
 
     private static @Nullable ServerVersion least(List<CompletableFuture<@Nullable ServerVersion>> asked) {
-        ServerVersion least = ServerVersion.own();
+        ServerVersion least = ServerVersion.current();
         for (CompletableFuture<@Nullable ServerVersion> one : asked) {
             ServerVersion release = one.join();
             if (release == null) {

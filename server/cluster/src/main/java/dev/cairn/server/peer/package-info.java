@@ -1,7 +1,7 @@
 /**
  * Communication between members over HTTP/1.1.
  *
- * <p>{@link dev.cairn.server.peer.PeerPort} holds the sockets. {@link dev.cairn.server.peer.PeerPages} maps paths to
+ * <p>{@link dev.cairn.server.peer.PeerPort} holds the sockets. {@link dev.cairn.server.peer.PeerHandlers} maps paths to
  * handlers: for data of this member (members, version, hashes) and for requests that only a leader can answer (leases,
  * promotions). {@link dev.cairn.peers.PeerClient} is the client, used by {@link dev.cairn.server.peer.PeerQueries},
  * {@link dev.cairn.server.peer.PeerHashClient}, {@link dev.cairn.server.peer.ForwardedLeases} and

@@ -15,9 +15,9 @@ import dev.cairn.peers.PeerNetwork;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.ReadGate;
 import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.corruption.OwnHashes;
-import dev.cairn.server.corruption.PeerHashes.Answer;
+import dev.cairn.server.corruption.LocalHashes;
 import dev.cairn.server.corruption.PeerHashes.Failure;
+import dev.cairn.server.corruption.PeerHashes.Response;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.Pages;
@@ -56,7 +56,7 @@ class PeerHashClientTest {
                     loops.group(), loops.tcpClient(), loops.unixClient(), ForkJoinPool.commonPool(), null)),
             Duration.ofSeconds(10));
 
-    private static final OwnHashes HASHES = new OwnHashes() {
+    private static final LocalHashes HASHES = new LocalHashes() {
         @Override
         public HashKv at(long revision) throws KvException {
             if (revision < 3) {
@@ -92,16 +92,16 @@ class PeerHashClientTest {
         String url = serve(pages(CLUSTER));
         member(SELF, "http://127.0.0.1:1");
         member(2, url);
-        assertThat(client.at(9)).containsExactly(Answer.of(2, List.of(url), HASH));
-        assertThat(client.at(2)).containsExactly(Answer.failed(2, List.of(url), Failure.COMPACTED));
-        assertThat(client.at(13)).containsExactly(Answer.failed(2, List.of(url), Failure.FUTURE_REVISION));
+        assertThat(client.at(9)).containsExactly(Response.of(2, List.of(url), HASH));
+        assertThat(client.at(2)).containsExactly(Response.failed(2, List.of(url), Failure.COMPACTED));
+        assertThat(client.at(13)).containsExactly(Response.failed(2, List.of(url), Failure.FUTURE_REVISION));
     }
 
     @Test
     void shouldDetectAMemberOfAnotherCluster() throws Exception {
         String url = serve(pages(CLUSTER + 1));
         member(2, url);
-        assertThat(client.at(9)).containsExactly(Answer.failed(2, List.of(url), Failure.CLUSTER_ID_MISMATCH));
+        assertThat(client.at(9)).containsExactly(Response.failed(2, List.of(url), Failure.CLUSTER_ID_MISMATCH));
     }
 
     @Test
@@ -109,7 +109,7 @@ class PeerHashClientTest {
         String silent = serve(request -> CompletableFuture.completedFuture(HttpAnswer.notFound()));
         String good = serve(pages(CLUSTER));
         member(2, silent, good);
-        assertThat(client.at(9)).containsExactly(Answer.of(2, List.of(silent, good), HASH));
+        assertThat(client.at(9)).containsExactly(Response.of(2, List.of(silent, good), HASH));
     }
 
     @Test
@@ -120,7 +120,7 @@ class PeerHashClientTest {
         member(3, refusing);
         member(4, "http://127.0.0.1:1");
         assertThat(client.at(9))
-                .extracting(Answer::failure)
+                .extracting(Response::failure)
                 .containsOnly(Failure.UNREACHABLE)
                 .hasSize(3);
     }
@@ -130,7 +130,8 @@ class PeerHashClientTest {
     private HttpHandler pages(long clusterId) {
         Cluster other = new Cluster(new MemberIdentity(clusterId, 2), store);
         ReadGate reads = done -> done.complete(1L);
-        PeerPages pages = new PeerPages(other, HASHES, reads, (id, token, done) -> {}, () -> false, Runnable::run);
+        PeerHandlers pages =
+                new PeerHandlers(other, HASHES, reads, (id, token, done) -> {}, () -> false, Runnable::run);
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
         LeaseForwarding leases = new LeaseForwarding(
                 lessor, reads, (request, done) -> done.fail(EtcdError.STOPPED), Duration.ofSeconds(1));

@@ -75,10 +75,10 @@ public final class ClusterChanges {
 
     private void setVersion(String version) {
         ServerVersion next = ServerVersion.require(version);
-        if (ServerVersion.own().isOlderThan(next)) {
+        if (ServerVersion.current().isOlderThan(next)) {
             throw new IllegalStateException(
-                    "invalid downgrade; server version is lower than determined cluster version: " + ServerVersion.own()
-                            + " < " + next);
+                    "invalid downgrade; server version is lower than determined cluster version: "
+                            + ServerVersion.current() + " < " + next);
         }
         String before = cluster.view().version();
         cluster.setVersion(version);

@@ -34,7 +34,7 @@ public final class CorruptionCheck {
 
     private final long memberId;
     private final Duration requestLimit;
-    private final OwnHashes own;
+    private final LocalHashes localHashes;
     private final PeerHashes peers;
     private final ReadGate reads;
     private final LongConsumer raiseCorrupt;
@@ -56,13 +56,13 @@ public final class CorruptionCheck {
     public CorruptionCheck(
             long memberId,
             Duration requestLimit,
-            OwnHashes own,
+            LocalHashes localHashes,
             PeerHashes peers,
             ReadGate reads,
             LongConsumer raiseCorrupt) {
         this.memberId = memberId;
         this.requestLimit = requestLimit;
-        this.own = own;
+        this.localHashes = localHashes;
         this.peers = peers;
         this.reads = reads;
         this.raiseCorrupt = raiseCorrupt;
@@ -82,12 +82,12 @@ public final class CorruptionCheck {
                 .log();
         HashKv local;
         try {
-            local = own.at(0);
+            local = localHashes.at(0);
         } catch (KvException e) {
             throw new CheckException(MemberIdentity.hex(memberId) + " failed to fetch hash (" + text(e) + ")", e);
         }
         boolean differs = false;
-        for (PeerHashes.Answer peer : peers.at(local.hashRevision())) {
+        for (PeerHashes.Response peer : peers.at(local.hashRevision())) {
             HashKv remote = peer.hash();
             if (remote == null) {
                 warnOfFailure(local, peer);
@@ -114,7 +114,7 @@ public final class CorruptionCheck {
                 .log();
     }
 
-    private void warnOfFailure(HashKv local, PeerHashes.Answer peer) {
+    private void warnOfFailure(HashKv local, PeerHashes.Response peer) {
         String message = switch (peer.failure() == null ? PeerHashes.Failure.UNREACHABLE : peer.failure()) {
             case FUTURE_REVISION -> "cannot fetch hash from slow remote peer";
             case COMPACTED -> "cannot fetch hash from remote peer; local member is behind";
@@ -126,7 +126,7 @@ public final class CorruptionCheck {
         }
     }
 
-    private LoggingEventBuilder describe(LoggingEventBuilder line, HashKv local, PeerHashes.Answer peer) {
+    private LoggingEventBuilder describe(LoggingEventBuilder line, HashKv local, PeerHashes.Response peer) {
         return line.addKeyValue("local-member-id", MemberIdentity.hex(memberId))
                 .addKeyValue("local-member-revision", local.hashRevision())
                 .addKeyValue("local-member-compact-revision", local.compactRevision())
@@ -144,7 +144,7 @@ public final class CorruptionCheck {
      */
     public void periodic() throws CheckException {
         HashKv before = ownNow();
-        List<PeerHashes.Answer> answers = peers.at(before.hashRevision());
+        List<PeerHashes.Response> answers = peers.at(before.hashRevision());
         awaitReadable();
         // After the linearizable read, the leader has applied everything that the peers' responses may include.
         HashKv after = ownNow();
@@ -165,7 +165,7 @@ public final class CorruptionCheck {
             raiseCorrupt.accept(memberId);
         }
         int checked = 0;
-        for (PeerHashes.Answer peer : answers) {
+        for (PeerHashes.Response peer : answers) {
             HashKv remote = peer.hash();
             if (remote == null) {
                 continue;
@@ -227,7 +227,7 @@ public final class CorruptionCheck {
                 .addKeyValue("local-member-id", MemberIdentity.hex(memberId))
                 .addKeyValue("timeout", requestLimit)
                 .log();
-        List<HashKv> unchecked = new ArrayList<>(own.compareCompactionHashes());
+        List<HashKv> unchecked = new ArrayList<>(localHashes.compareCompactionHashes());
         unchecked.removeIf(hash -> hash.hashRevision() <= revisionChecked);
         unchecked.sort(Comparator.comparingLong(HashKv::hashRevision).reversed());
         int checked = 0;
@@ -235,7 +235,7 @@ public final class CorruptionCheck {
         while (!done && checked < unchecked.size()) {
             HashKv local = unchecked.get(checked);
             checked++;
-            List<PeerHashes.Answer> answers = peers.at(local.hashRevision());
+            List<PeerHashes.Response> answers = peers.at(local.hashRevision());
             done = !answers.isEmpty() && compare(local, answers);
         }
         LOG.atInfo()
@@ -245,11 +245,11 @@ public final class CorruptionCheck {
     }
 
     /** @return whether older compactions need not be checked */
-    private boolean compare(HashKv local, List<PeerHashes.Answer> answers) {
+    private boolean compare(HashKv local, List<PeerHashes.Response> answers) {
         Map<Integer, List<Long>> membersByHash = new LinkedHashMap<>();
         membersByHash.computeIfAbsent(local.hash(), hash -> new ArrayList<>()).add(memberId);
         int checked = 0;
-        for (PeerHashes.Answer peer : answers) {
+        for (PeerHashes.Response peer : answers) {
             HashKv remote = peer.hash();
             String reason = null;
             if (remote == null) {
@@ -334,7 +334,7 @@ public final class CorruptionCheck {
 
     private HashKv ownNow() throws CheckException {
         try {
-            return own.at(0);
+            return localHashes.at(0);
         } catch (KvException e) {
             throw new CheckException(text(e), e);
         }

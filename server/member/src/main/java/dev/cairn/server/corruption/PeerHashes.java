@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Requests hashes from the other members. */
 public interface PeerHashes {
     /** Requests the hash at the revision from every other member and waits until each has answered or failed. */
-    List<Answer> at(long revision);
+    List<Response> at(long revision);
 
     /** Why there is no hash. */
     enum Failure {
@@ -26,20 +26,20 @@ public interface PeerHashes {
      * @param hash null when there was a failure; {@code currentRevision} is that of the member
      * @param failure null when there is a hash
      */
-    record Answer(
+    record Response(
             long memberId,
             List<String> endpoints,
             @Nullable HashKv hash,
             @Nullable Failure failure) {
-        public static Answer of(long memberId, List<String> endpoints, HashKv hash) {
-            return new Answer(memberId, endpoints, hash, null);
+        public static Response of(long memberId, List<String> endpoints, HashKv hash) {
+            return new Response(memberId, endpoints, hash, null);
         }
 
-        public static Answer failed(long memberId, List<String> endpoints, Failure failure) {
-            return new Answer(memberId, endpoints, null, failure);
+        public static Response failed(long memberId, List<String> endpoints, Failure failure) {
+            return new Response(memberId, endpoints, null, failure);
         }
 
-        public Answer {
+        public Response {
             endpoints = List.copyOf(endpoints);
         }
     }

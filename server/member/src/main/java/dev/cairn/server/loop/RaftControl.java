@@ -50,7 +50,7 @@ public final class RaftControl implements RaftGroup, ChangeListener {
 
     private record Applied(Cluster.View members, @Nullable EtcdError refusal) {}
 
-    private record Look(long index, Completion<RaftStatus> completion, long deadlineNanos) {}
+    private record StatusQuery(long index, Completion<RaftStatus> completion, long deadlineNanos) {}
 
     private static final class Transfer {
         private final long toMember;
@@ -71,10 +71,10 @@ public final class RaftControl implements RaftGroup, ChangeListener {
     private final Runnable onRemoved;
     private final ConcurrentHashMap<Long, Change> changes = new ConcurrentHashMap<>();
     private final Mailbox<Change> newChanges;
-    private final Mailbox<Look> newLooks;
+    private final Mailbox<StatusQuery> newQueries;
     private final Mailbox<Transfer> newTransfers;
     /** Confined to the Raft loop, like the transfers. */
-    private final List<Look> looks = new ArrayList<>();
+    private final List<StatusQuery> queries = new ArrayList<>();
 
     private final List<Transfer> transfers = new ArrayList<>();
     private volatile boolean stopped;
@@ -98,7 +98,7 @@ public final class RaftControl implements RaftGroup, ChangeListener {
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         this.onRemoved = onRemoved;
         newChanges = new Mailbox<>(WAITING_MAX, Long.MAX_VALUE, change -> 1, wake);
-        newLooks = new Mailbox<>(WAITING_MAX, Long.MAX_VALUE, look -> 1, wake);
+        newQueries = new Mailbox<>(WAITING_MAX, Long.MAX_VALUE, query -> 1, wake);
         newTransfers = new Mailbox<>(WAITING_MAX, Long.MAX_VALUE, transfer -> 1, wake);
     }
 
@@ -119,8 +119,8 @@ public final class RaftControl implements RaftGroup, ChangeListener {
     }
 
     @Override
-    public void look(Completion<RaftStatus> completion) {
-        offer(newLooks, new Look(status.committedIndex(), completion, deadline()), completion);
+    public void status(Completion<RaftStatus> completion) {
+        offer(newQueries, new StatusQuery(status.committedIndex(), completion, deadline()), completion);
     }
 
     @Override
@@ -150,7 +150,7 @@ public final class RaftControl implements RaftGroup, ChangeListener {
      */
     int doWork(RaftNode raft, long leader, long appliedIndex, boolean mayPropose) {
         int proposed = mayPropose ? propose(raft, leader) : 0;
-        return proposed + look(raft, appliedIndex) + transfer(raft, leader);
+        return proposed + reportStatus(raft, appliedIndex) + transfer(raft, leader);
     }
 
     /** Completes the request for a configuration change that the core has now applied. Raft loop only. */
@@ -179,11 +179,11 @@ public final class RaftControl implements RaftGroup, ChangeListener {
             newChanges.poll();
             head = newChanges.peek();
         }
-        for (Iterator<Look> all = looks.iterator(); all.hasNext(); ) {
-            Look look = all.next();
-            if (look.deadlineNanos() - nowNanos <= 0) {
+        for (Iterator<StatusQuery> all = queries.iterator(); all.hasNext(); ) {
+            StatusQuery query = all.next();
+            if (query.deadlineNanos() - nowNanos <= 0) {
                 all.remove();
-                look.completion().fail(EtcdError.TIMEOUT_WAITING_FOR_APPLY);
+                query.completion().fail(EtcdError.TIMEOUT_WAITING_FOR_APPLY);
             }
         }
         for (Iterator<Transfer> all = transfers.iterator(); all.hasNext(); ) {
@@ -202,8 +202,8 @@ public final class RaftControl implements RaftGroup, ChangeListener {
             fail(change, EtcdError.STOPPED);
         }
         takeNew();
-        looks.forEach(look -> look.completion().fail(EtcdError.STOPPED));
-        looks.clear();
+        queries.forEach(query -> query.completion().fail(EtcdError.STOPPED));
+        queries.clear();
         transfers.forEach(transfer -> transfer.completion.fail(EtcdError.STOPPED));
         transfers.clear();
     }
@@ -221,15 +221,15 @@ public final class RaftControl implements RaftGroup, ChangeListener {
         return work;
     }
 
-    private int look(RaftNode raft, long appliedIndex) {
+    private int reportStatus(RaftNode raft, long appliedIndex) {
         takeNew();
         int work = 0;
-        for (Iterator<Look> all = looks.iterator(); all.hasNext(); ) {
-            Look look = all.next();
-            if (look.index() <= appliedIndex) {
+        for (Iterator<StatusQuery> all = queries.iterator(); all.hasNext(); ) {
+            StatusQuery query = all.next();
+            if (query.index() <= appliedIndex) {
                 all.remove();
                 work++;
-                look.completion().complete(raft.status());
+                query.completion().complete(raft.status());
             }
         }
         return work;
@@ -253,9 +253,9 @@ public final class RaftControl implements RaftGroup, ChangeListener {
     }
 
     private void takeNew() {
-        Look look;
-        while ((look = newLooks.poll()) != null) {
-            looks.add(look);
+        StatusQuery query;
+        while ((query = newQueries.poll()) != null) {
+            queries.add(query);
         }
         Transfer transfer;
         while ((transfer = newTransfers.poll()) != null) {

@@ -22,14 +22,14 @@ public final class RaftInbox {
     private static final int MESSAGES_MAX = 4096;
 
     /** A batch has become durable, or has been applied. */
-    sealed interface Answer permits Durable, Applied, Installed {}
+    sealed interface Report permits Durable, Applied, Installed {}
 
-    record Durable(Message append) implements Answer {}
+    record Durable(Message append) implements Report {}
 
-    record Applied(Message batch, List<ConfChange> confChanges) implements Answer {}
+    record Applied(Message batch, List<ConfChange> confChanges) implements Report {}
 
     /** The store now holds the content of the snapshot. */
-    record Installed(Message append) implements Answer {}
+    record Installed(Message append) implements Report {}
 
     /** Members to report to the core. Each set holds a member at most once. */
     private final Set<Long> unreachable = ConcurrentHashMap.newKeySet();
@@ -40,7 +40,7 @@ public final class RaftInbox {
     private final AtomicInteger ticksToSkip = new AtomicInteger();
     private final Runnable wake;
     private final Mailbox<Message> messages;
-    private final Mailbox<Answer> answers;
+    private final Mailbox<Report> answers;
 
     /** @param wake wakes the thread of the Raft loop */
     public RaftInbox(Runnable wake) {
@@ -138,7 +138,7 @@ public final class RaftInbox {
     }
 
     @Nullable
-    Answer nextAnswer() {
+    Report nextAnswer() {
         return answers.poll();
     }
 

@@ -150,7 +150,7 @@ public final class RaftLoop implements Duty {
 
     private int takeAnswers(long nowNanos) {
         int work = 0;
-        RaftInbox.Answer answer;
+        RaftInbox.Report answer;
         while ((answer = parts.inbox().nextAnswer()) != null) {
             work++;
             if (answer instanceof RaftInbox.Durable durable) {

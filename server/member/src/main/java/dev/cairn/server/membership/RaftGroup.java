@@ -17,7 +17,7 @@ public interface RaftGroup {
      * Reads the status of the core after everything committed before this call has been applied. Fails with
      * TIMEOUT_WAITING_FOR_APPLY, TOO_MANY_REQUESTS or STOPPED.
      */
-    void look(Completion<RaftStatus> completion);
+    void status(Completion<RaftStatus> completion);
 
     /**
      * Transfers leadership. Completes with the new leader's ID. Fails with TIMEOUT_LEADER_TRANSFER, TOO_MANY_REQUESTS

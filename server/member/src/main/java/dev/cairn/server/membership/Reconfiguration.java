@@ -134,7 +134,7 @@ public final class Reconfiguration {
                     promotions.promoted(error);
                     completion.fail(error);
                 });
-        raft.look(counted.after(status -> {
+        raft.status(counted.after(status -> {
             EtcdError refusal = refusePromote(status, id);
             if (refusal == null && strict) {
                 refusal = guard.refusePromote(cluster.view());
@@ -150,15 +150,15 @@ public final class Reconfiguration {
     }
 
     private static @Nullable EtcdError refusePromote(RaftStatus status, long id) {
-        PeerProgress own = status.progress().get(status.id());
-        if (own == null) {
+        PeerProgress leader = status.progress().get(status.id());
+        if (leader == null) {
             return EtcdError.NO_LEADER;
         }
         PeerProgress learner = status.progress().get(id);
         if (learner == null) {
             return EtcdError.MEMBER_NOT_FOUND;
         }
-        return (double) learner.match() / own.match() < READY_SHARE ? EtcdError.LEARNER_NOT_READY : null;
+        return (double) learner.match() / leader.match() < READY_SHARE ? EtcdError.LEARNER_NOT_READY : null;
     }
 
     private void refuse(String what, String whom, EtcdError error, Completion<?> completion) {

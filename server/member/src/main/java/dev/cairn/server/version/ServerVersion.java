@@ -21,7 +21,7 @@ public record ServerVersion(long major, long minor) {
             Pattern.compile("(\\d{1,18})\\.(\\d{1,18})\\.\\d{1,18}(-" + IDENTIFIERS + ")?(\\+" + IDENTIFIERS + ")?");
 
     /** The release that this server reports. */
-    public static ServerVersion own() {
+    public static ServerVersion current() {
         return require(EtcdVersion.SERVER);
     }
 

@@ -7,8 +7,8 @@ import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.corruption.PeerHashes.Answer;
 import dev.cairn.server.corruption.PeerHashes.Failure;
+import dev.cairn.server.corruption.PeerHashes.Response;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ class CorruptionCheckTest {
     private final Deque<HashKv> own = new ArrayDeque<>(List.of(hash(7, 2, 10)));
 
     private List<HashKv> stored = List.of();
-    private final Map<Long, List<Answer>> answers = new HashMap<>();
+    private final Map<Long, List<Response>> answers = new HashMap<>();
     private final List<Long> asked = new ArrayList<>();
     private final List<Long> alarms = new ArrayList<>();
     private boolean readable = true;
@@ -36,7 +36,7 @@ class CorruptionCheckTest {
     private final CorruptionCheck check = new CorruptionCheck(
             SELF,
             Duration.ofSeconds(7),
-            new OwnHashes() {
+            new LocalHashes() {
                 @Override
                 public HashKv at(long revision) throws KvException {
                     HashKv next = own.size() > 1 ? own.remove() : own.element();
@@ -92,7 +92,7 @@ class CorruptionCheckTest {
     @ParameterizedTest
     @EnumSource(Failure.class)
     void shouldStartWhenAPeerCannotAnswer(Failure failure) throws Exception {
-        answers(10, Answer.failed(2, List.of("http://two"), failure));
+        answers(10, Response.failed(2, List.of("http://two"), failure));
         check.initial();
     }
 
@@ -112,7 +112,7 @@ class CorruptionCheckTest {
                 10,
                 peer(2, hash(7, 2, 10)),
                 peer(3, hash(9, 1, 10)),
-                Answer.failed(4, List.of("http://four"), Failure.FUTURE_REVISION));
+                Response.failed(4, List.of("http://four"), Failure.FUTURE_REVISION));
         check.periodic();
         assertThat(alarms).isEmpty();
     }
@@ -174,7 +174,7 @@ class CorruptionCheckTest {
     @Test
     void shouldStopAtTheNewestCompactionThatAllPeersKnow() {
         stored = List.of(hash(1, -1, 5), hash(2, 5, 9), hash(3, 9, 20));
-        answers(20, peer(2, hash(3, 9, 20)), Answer.failed(3, List.of(), Failure.FUTURE_REVISION));
+        answers(20, peer(2, hash(3, 9, 20)), Response.failed(3, List.of(), Failure.FUTURE_REVISION));
         answers(9, peer(2, hash(2, 5, 9)), peer(3, hash(2, 5, 9)));
         check.compareCompactionHashes();
         assertThat(asked).containsExactly(20L, 9L);
@@ -234,17 +234,17 @@ class CorruptionCheckTest {
     @Test
     void shouldCountUnreachableMembersForTheMajority() {
         stored = List.of(hash(2, 5, 9));
-        answers(9, peer(2, hash(4, 5, 9)), Answer.failed(3, List.of(), Failure.UNREACHABLE));
+        answers(9, peer(2, hash(4, 5, 9)), Response.failed(3, List.of(), Failure.UNREACHABLE));
         check.compareCompactionHashes();
         assertThat(alarms).containsExactly(0L);
     }
 
-    private void answers(long revision, Answer... given) {
+    private void answers(long revision, Response... given) {
         answers.put(revision, Arrays.asList(given));
     }
 
-    private static Answer peer(long id, HashKv hash) {
-        return Answer.of(id, List.of("http://" + id), hash);
+    private static Response peer(long id, HashKv hash) {
+        return Response.of(id, List.of("http://" + id), hash);
     }
 
     private static HashKv hash(int hash, long compactRevision, long hashRevision) {

@@ -294,7 +294,7 @@ class SoleVoterTest {
     void shouldTimeOutAStatusRequestWhileApplyingIsSlow() throws IOException {
         elect();
         status.hardState(status.term(), status.committedIndex() + 1);
-        control.look(collecting(new ArrayList<RaftStatus>()));
+        control.status(collecting(new ArrayList<RaftStatus>()));
         settle();
         assertThat(errors).isEmpty();
 
@@ -449,7 +449,7 @@ class SoleVoterTest {
         add(true, new ArrayList<>());
         settle();
         List<RaftStatus> seen = new ArrayList<>();
-        control.look(collecting(seen));
+        control.status(collecting(seen));
         settle();
 
         assertThat(seen).hasSize(1);
@@ -506,10 +506,10 @@ class SoleVoterTest {
         assertThat(errors).hasSize(1000 - 256).containsOnly(EtcdError.TOO_MANY_REQUESTS);
 
         errors.clear();
-        control.look(collecting(new ArrayList<RaftStatus>()));
+        control.status(collecting(new ArrayList<RaftStatus>()));
         control.transferLeadership(OTHER, collecting(new ArrayList<>()));
         control.stop();
-        control.look(collecting(new ArrayList<RaftStatus>()));
+        control.status(collecting(new ArrayList<RaftStatus>()));
         assertThat(errors).hasSize(256 + 3).containsOnly(EtcdError.STOPPED);
     }
 

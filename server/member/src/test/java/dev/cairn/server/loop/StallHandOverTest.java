@@ -78,8 +78,8 @@ class StallHandOverTest {
         }
 
         @Override
-        public void look(Completion<RaftStatus> completion) {
-            throw new AssertionError("no look");
+        public void status(Completion<RaftStatus> completion) {
+            throw new AssertionError("no status is needed");
         }
 
         @Override

@@ -136,7 +136,7 @@ class ReconfigurationTest {
         }
 
         @Override
-        public void look(Completion<RaftStatus> completion) {
+        public void status(Completion<RaftStatus> completion) {
             completion.complete(new RaftStatus(
                     SELF,
                     HardState.EMPTY,

@@ -100,7 +100,7 @@ abstract class Contender<R> {
         state = State.WAITING;
         session.keepAlive(lease);
         predecessors = new PredecessorWait(calls, name, revision - 1, this::verify, this::giveUp);
-        predecessors.look();
+        predecessors.findPredecessor();
     }
 
     final void answer(R answer) {

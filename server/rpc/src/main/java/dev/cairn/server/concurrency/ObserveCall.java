@@ -59,7 +59,7 @@ final class ObserveCall {
     }
 
     void start() {
-        look();
+        readLeader();
     }
 
     /** The client's stream accepts responses again. */
@@ -75,7 +75,7 @@ final class ObserveCall {
         endWatch();
     }
 
-    private void look() {
+    private void readLeader() {
         calls.call(KVGrpc.getRangeMethod(), Keys.first(name), new Reply<RangeResponse>() {
             @Override
             public void complete(RangeResponse response) {
@@ -136,7 +136,7 @@ final class ObserveCall {
         for (Event event : response.getEventsList()) {
             if (event.getType() == Event.EventType.DELETE) {
                 endWatch();
-                sendThen(this::look);
+                sendThen(this::readLeader);
                 return;
             }
             queue(response.getHeader(), event.getKv());
@@ -157,7 +157,7 @@ final class ObserveCall {
                 }
                 if (response.getCompactRevision() != 0) {
                     endWatch();
-                    look();
+                    readLeader();
                 } else if (response.getCanceled()) {
                     end(ErrorTranslation.ofWatch(response));
                 } else {

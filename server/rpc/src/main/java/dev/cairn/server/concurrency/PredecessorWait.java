@@ -38,7 +38,7 @@ final class PredecessorWait {
         this.failed = failed;
     }
 
-    void look() {
+    void findPredecessor() {
         calls.call(KVGrpc.getRangeMethod(), Keys.lastUpTo(name, lastCreateRevision), new Reply<RangeResponse>() {
             @Override
             public void complete(RangeResponse response) {
@@ -102,7 +102,7 @@ final class PredecessorWait {
         // Compaction may overtake a new watch. The predecessor is then read again.
         if (deleted || response.getCompactRevision() != 0) {
             endWatch();
-            look();
+            findPredecessor();
         } else if (response.getCanceled()) {
             endWatch();
             failed.accept(ErrorTranslation.ofWatch(response));

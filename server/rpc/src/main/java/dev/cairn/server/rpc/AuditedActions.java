@@ -190,7 +190,7 @@ final class AuditedActions {
     }
 
     private static @Nullable Object outline(@Nullable Object response) {
-        return response instanceof KvAnswer deferred ? deferred.rest().outline() : response;
+        return response instanceof EncodedKvResponse deferred ? deferred.rest().outline() : response;
     }
 
     /** The revision in the header of a response; 0 if there is none. */
@@ -198,7 +198,7 @@ final class AuditedActions {
         if (response instanceof PutResponse put) {
             return put.getHeader().getRevision();
         }
-        if (response instanceof RangeAnswer range) {
+        if (response instanceof EncodedRange range) {
             return range.result().revision();
         }
         if (outline(response) instanceof Message message) {

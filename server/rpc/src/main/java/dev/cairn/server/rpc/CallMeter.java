@@ -74,9 +74,9 @@ public final class CallMeter implements ServerInterceptor {
      * @param slow calls that take longer are logged
      * @param expectedRead reads that take longer are logged as well
      */
-    public CallMeter(ServerMetrics metrics, Duration slow, Duration expectedRead) {
+    public CallMeter(ServerMetrics metrics, Duration slowCall, Duration expectedRead) {
         this.metrics = metrics;
-        this.slowNanos = slow.toNanos();
+        this.slowNanos = slowCall.toNanos();
         this.expectedRead = expectedRead;
         this.expectedReadNanos = expectedRead.toNanos();
         this.ranges = outcomes("Range");
@@ -190,7 +190,7 @@ public final class CallMeter implements ServerInterceptor {
     }
 
     private static String readResponse(@Nullable Object response) {
-        if (response instanceof RangeAnswer range) {
+        if (response instanceof EncodedRange range) {
             return "range_response_count:" + range.result().keyValueCount() + " size:" + range.encodedSize();
         }
         if (response instanceof TxnResponse txn) {
@@ -199,7 +199,7 @@ public final class CallMeter implements ServerInterceptor {
                     .toList();
             return "responses:<" + String.join(" ", counts) + "> size:" + txn.getSerializedSize();
         }
-        if (response instanceof KvAnswer answer) {
+        if (response instanceof EncodedKvResponse answer) {
             return "size:" + answer.encodedSize();
         }
         return "";
@@ -209,10 +209,10 @@ public final class CallMeter implements ServerInterceptor {
     private record Stats(long requestCount, long requestSize, long responseCount, long responseSize, String content) {
         static Stats of(MessageLite request, @Nullable Object response) {
             String content = RequestText.of(request);
-            long size = response instanceof KvAnswer answer ? answer.encodedSize() : messageBytes(response);
+            long size = response instanceof EncodedKvResponse answer ? answer.encodedSize() : messageBytes(response);
             return switch (request.getClass().getSimpleName()) {
                 case "RangeRequest" ->
-                    response instanceof RangeAnswer range
+                    response instanceof EncodedRange range
                             ? new Stats(
                                     0,
                                     request.getSerializedSize(),

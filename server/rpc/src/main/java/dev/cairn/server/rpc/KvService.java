@@ -89,16 +89,16 @@ public final class KvService {
      * stored.
      */
     public ServerServiceDefinition bind() {
-        MethodDescriptor<RangeRequest, RangeAnswer> range = KVGrpc.getRangeMethod().toBuilder(
-                        ProtoUtils.marshaller(RangeRequest.getDefaultInstance()), RangeAnswer.MARSHALLER)
+        MethodDescriptor<RangeRequest, EncodedRange> range = KVGrpc.getRangeMethod().toBuilder(
+                        ProtoUtils.marshaller(RangeRequest.getDefaultInstance()), EncodedRange.MARSHALLER)
                 .build();
-        MethodDescriptor<RangeRequest, RangeAnswer> rangeStream = KVGrpc.getRangeStreamMethod().toBuilder(
-                        ProtoUtils.marshaller(RangeRequest.getDefaultInstance()), RangeAnswer.MARSHALLER)
+        MethodDescriptor<RangeRequest, EncodedRange> rangeStream = KVGrpc.getRangeStreamMethod().toBuilder(
+                        ProtoUtils.marshaller(RangeRequest.getDefaultInstance()), EncodedRange.MARSHALLER)
                 .build();
         MethodDescriptor<DeleteRangeRequest, Object> deleteRange =
-                KvAnswer.method(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.getDefaultInstance());
+                EncodedKvResponse.method(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.getDefaultInstance());
         MethodDescriptor<TxnRequest, Object> txn =
-                KvAnswer.method(KVGrpc.getTxnMethod(), TxnRequest.getDefaultInstance());
+                EncodedKvResponse.method(KVGrpc.getTxnMethod(), TxnRequest.getDefaultInstance());
         return ServerServiceDefinition.builder(ServiceDefinitions.describe(
                         KVGrpc.getServiceDescriptor(), range, rangeStream, deleteRange, txn))
                 .addMethod(range, ServerCalls.asyncUnaryCall(this::range))
@@ -110,7 +110,7 @@ public final class KvService {
                 .build();
     }
 
-    private void range(RangeRequest request, StreamObserver<RangeAnswer> call) {
+    private void range(RangeRequest request, StreamObserver<EncodedRange> call) {
         EtcdError error = RequestChecks.range(request);
         if (error != null) {
             Calls.refuse(call, error);
@@ -120,7 +120,7 @@ public final class KvService {
         Read read = (who, endSlice) -> {
             try {
                 RangeResult result = store.range(request, KEPT_BYTES_MAX, endSlice);
-                RangeAnswer answer = RangeAnswer.whole(headers.header(result.revision()), result);
+                EncodedRange answer = EncodedRange.whole(headers.header(result.revision()), result);
                 if (answer.fits()) {
                     answer(call, who, answer);
                 } else {
@@ -175,7 +175,7 @@ public final class KvService {
         }
     }
 
-    private void rangeStream(RangeRequest request, StreamObserver<RangeAnswer> call) {
+    private void rangeStream(RangeRequest request, StreamObserver<EncodedRange> call) {
         EtcdError error = RequestChecks.range(request);
         if (error == null) {
             error = RangeStreamCall.check(request);
@@ -184,7 +184,7 @@ public final class KvService {
             Calls.refuse(call, error);
             return;
         }
-        var server = (ServerCallStreamObserver<RangeAnswer>) call;
+        var server = (ServerCallStreamObserver<EncodedRange>) call;
         RangeStreamCall stream = new RangeStreamCall(request, server, headers, requestBytesMax);
         server.setOnReadyHandler(stream::drain);
         Caller caller = Caller.current();
@@ -294,7 +294,7 @@ public final class KvService {
     /** Adds the header to the store's response to a transaction or a deletion. */
     private Object withHeader(MessageLite answer) {
         if (answer instanceof DeferredResponse stored) {
-            KvAnswer whole = KvAnswer.of(headers.header(stored.revision()), stored);
+            EncodedKvResponse whole = EncodedKvResponse.of(headers.header(stored.revision()), stored);
             if (!whole.fits()) {
                 whole.close();
                 throw whole.tooLong();

@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
 
 /**
  * Ends streams that require a leader if there has been none at several checks in a row. Reconnecting a stream costs
- * more than repeating a refused request, so a single election does not end streams. Thread-safe; {@link #look} is
+ * more than repeating a refused request, so a single election does not end streams. Thread-safe; {@link #check} is
  * confined to one thread.
  */
 public final class LeaderWatch {
@@ -30,7 +30,7 @@ public final class LeaderWatch {
     }
 
     /** Checks whether there is a leader. To be called once per election timeout. */
-    public void look() {
+    public void check() {
         looksWithout = status.hasLeader() ? 0 : looksWithout + 1;
         if (looksWithout >= LOOKS_WITHOUT_LEADER) {
             streams.forEach(BoundCall::cut);

@@ -94,13 +94,13 @@ public final class LeaseService {
     /** Creates the service definition. */
     public ServerServiceDefinition bind() {
         return ServerServiceDefinition.builder(ServiceDefinitions.describe(
-                        LeaseGrpc.getServiceDescriptor(), TimeToLiveMarshaller.METHOD, LeaseListAnswer.METHOD))
+                        LeaseGrpc.getServiceDescriptor(), TimeToLiveMarshaller.METHOD, EncodedLeaseList.METHOD))
                 .addMethod(LeaseGrpc.getLeaseGrantMethod(), ServerCalls.asyncUnaryCall(this::leaseGrant))
                 .addMethod(LeaseGrpc.getLeaseRevokeMethod(), ServerCalls.asyncUnaryCall(this::leaseRevoke))
                 .addMethod(
                         LeaseGrpc.getLeaseKeepAliveMethod(), ServerCalls.asyncBidiStreamingCall(this::leaseKeepAlive))
                 .addMethod(TimeToLiveMarshaller.METHOD, ServerCalls.asyncUnaryCall(this::leaseTimeToLive))
-                .addMethod(LeaseListAnswer.METHOD, ServerCalls.asyncUnaryCall(this::leaseLeases))
+                .addMethod(EncodedLeaseList.METHOD, ServerCalls.asyncUnaryCall(this::leaseLeases))
                 .build();
     }
 
@@ -180,7 +180,7 @@ public final class LeaseService {
         }
     }
 
-    void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseListAnswer> call) {
+    void leaseLeases(LeaseLeasesRequest request, StreamObserver<EncodedLeaseList> call) {
         Credentials caller = Caller.current().credentials();
         Completion<AuthInfo> permitted = new Calls.Forwarding<>(call) {
             @Override
@@ -196,9 +196,9 @@ public final class LeaseService {
         reads.await(permitted.after(index -> access.check(Operation.LEASE_LEASES, request, caller, permitted)));
     }
 
-    private void list(StreamObserver<LeaseListAnswer> call) {
+    private void list(StreamObserver<EncodedLeaseList> call) {
         try {
-            Calls.answer(call, LeaseListAnswer.of(headers.current(), lessor));
+            Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor));
         } catch (KvException e) {
             Calls.refuse(call, EtcdError.RESPONSE_TOO_LARGE);
         }

@@ -64,10 +64,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private final LeadershipTransfer leadership;
     private final Downgrades downgrades;
     private final ResponseHeaders headers;
-    private final Executor slow;
+    private final Executor fullScans;
     private final SnapshotStreams snapshots;
 
-    /** @param slow runs long tasks */
+    /** @param fullScans runs long tasks */
     public MaintenanceService(
             MvccStore store,
             Proposer proposer,
@@ -78,7 +78,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             LeadershipTransfer leadership,
             Downgrades downgrades,
             ResponseHeaders headers,
-            Executor slow,
+            Executor fullScans,
             SnapshotStreams snapshots) {
         this.store = store;
         this.defragmentation = new Defragmentation(store);
@@ -90,7 +90,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         this.leadership = leadership;
         this.downgrades = downgrades;
         this.headers = headers;
-        this.slow = slow;
+        this.fullScans = fullScans;
         this.snapshots = snapshots;
     }
 
@@ -168,7 +168,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     @Override
     public void hash(HashRequest request, StreamObserver<HashResponse> call) {
         Calls.runOn(
-                slow,
+                fullScans,
                 call,
                 () -> Calls.answer(
                         call,
@@ -180,7 +180,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     @Override
     public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> call) {
-        Calls.runOn(slow, call, () -> {
+        Calls.runOn(fullScans, call, () -> {
             try {
                 HashKv hash = store.hashKv(request.getRevision());
                 Calls.answer(
@@ -210,7 +210,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     @Override
     public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> call) {
-        Calls.runOn(slow, call, () -> {
+        Calls.runOn(fullScans, call, () -> {
             try {
                 LOG.info("starting defragment");
                 defragmentation.run();

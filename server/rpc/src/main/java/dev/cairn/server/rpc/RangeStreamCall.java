@@ -24,7 +24,7 @@ final class RangeStreamCall {
     private static final int FIRST_CHUNK_KEYS = 10;
 
     private final Object lock = new Object();
-    private final ServerCallStreamObserver<RangeAnswer> call;
+    private final ServerCallStreamObserver<EncodedRange> call;
     private final ResponseHeaders headers;
     private final long requestBytesMax;
     private @Nullable RangeReader reader;
@@ -34,7 +34,7 @@ final class RangeStreamCall {
 
     RangeStreamCall(
             RangeRequest request,
-            ServerCallStreamObserver<RangeAnswer> call,
+            ServerCallStreamObserver<EncodedRange> call,
             ResponseHeaders headers,
             long requestBytesMax) {
         this.call = call;
@@ -85,9 +85,9 @@ final class RangeStreamCall {
         }
     }
 
-    private RangeAnswer last(RangeReader source, RangeResult piece) throws KvException {
+    private EncodedRange last(RangeReader source, RangeResult piece) throws KvException {
         try {
-            return RangeAnswer.chunk(headers.header(source.revision()), piece.counted(source.count(), source.more()));
+            return EncodedRange.chunk(headers.header(source.revision()), piece.counted(source.count(), source.more()));
         } catch (KvException e) {
             piece.close();
             throw e;
@@ -98,7 +98,7 @@ final class RangeStreamCall {
         FailPoint.BEFORE_RANGE_STREAM_CHUNK.hit();
         RangeResult piece = source.next(chunkKeys);
         ended = !source.hasNext();
-        RangeAnswer chunk = ended ? last(source, piece) : RangeAnswer.chunk(null, piece);
+        EncodedRange chunk = ended ? last(source, piece) : EncodedRange.chunk(null, piece);
         if (!chunk.fits()) {
             ended = true;
             Calls.discard(chunk);

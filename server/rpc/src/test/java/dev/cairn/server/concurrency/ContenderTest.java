@@ -85,7 +85,7 @@ class ContenderTest {
     @Test
     void shouldAcquireAFreeLockWithOneTransaction() {
         lock(-255);
-        FakeCalls.Asked entry = member.next("Txn");
+        FakeCalls.Call entry = member.next("Txn");
         TxnRequest txn = (TxnRequest) entry.request();
         assertThat(txn.getSuccess(0).getRequestPut().getKey().toStringUtf8()).isEqualTo("l/-ff");
         assertThat(txn.getSuccess(0).getRequestPut().getLease()).isEqualTo(-255);
@@ -106,12 +106,12 @@ class ContenderTest {
         assertThat(member.asked).isEmpty();
         first.respond(events(13, deletion("l/1")));
         assertThat(first.cancelled).isTrue();
-        FakeCalls.Asked look = member.next("Range");
-        RangeRequest request = (RangeRequest) look.request();
+        FakeCalls.Call range = member.next("Range");
+        RangeRequest request = (RangeRequest) range.request();
         assertThat(request.getMaxCreateRevision()).isEqualTo(8);
         assertThat(request.getLimit()).isEqualTo(1);
         // An even older key still exists and is waited for as well.
-        look.answer(range(13, kv("l/0", 4, 4, "")));
+        range.answer(range(13, kv("l/0", 4, 4, "")));
         member.watch().respond(events(14, deletion("l/0")));
         member.next("Range").answer(range(14));
         member.next("Range").answer(range(15, kv("l/10", 9, 9, "")));
@@ -190,7 +190,7 @@ class ContenderTest {
     @Test
     void shouldKeepAGrantedLeaseAliveWhileItWaits() {
         lock(0);
-        FakeCalls.Asked grant = member.next("LeaseGrant");
+        FakeCalls.Call grant = member.next("LeaseGrant");
         assertThat(((LeaseGrantRequest) grant.request()).getTTL()).isEqualTo(60);
         grant.answer(LeaseGrantResponse.newBuilder().setID(16).build());
         assertThat(member.kept).isEmpty();
@@ -212,7 +212,7 @@ class ContenderTest {
     void shouldFailAfterDeletingItsKey() {
         waitingLock();
         member.watch().close(EtcdError.STOPPED.status());
-        FakeCalls.Asked leaving = member.next("DeleteRange");
+        FakeCalls.Call leaving = member.next("DeleteRange");
         assertThat(outcomes).isEmpty();
         leaving.answer(DeleteRangeResponse.getDefaultInstance());
         assertThat(outcomes).containsExactly("UNAVAILABLE: etcdserver: server stopped");

@@ -20,20 +20,20 @@ import java.util.Objects;
 /** A member whose responses the test provides, one after the other. */
 final class FakeCalls implements MemberCalls {
     /** A call without a response yet. */
-    record Asked(String method, Message request, Reply<Message> reply) {
+    record Call(String method, Message request, Reply<Message> reply) {
         void answer(Message response) {
             reply.complete(response);
         }
     }
 
-    final ArrayDeque<Asked> asked = new ArrayDeque<>();
+    final ArrayDeque<Call> asked = new ArrayDeque<>();
     final List<FakeWatch> watches = new ArrayList<>();
     final List<Long> kept = new ArrayList<>();
 
     @Override
     @SuppressWarnings("unchecked") // Requests and responses of all methods are messages.
     public <Q, R> void call(MethodDescriptor<Q, R> method, Q request, Reply<R> reply) {
-        asked.add(new Asked(
+        asked.add(new Call(
                 Objects.requireNonNull(method.getBareMethodName()), (Message) request, (Reply<Message>) reply));
     }
 
@@ -51,8 +51,8 @@ final class FakeCalls implements MemberCalls {
     }
 
     /** The oldest call without a response. Fails if it has another method. */
-    Asked next(String method) {
-        Asked next = asked.remove();
+    Call next(String method) {
+        Call next = asked.remove();
         if (!next.method().equals(method)) {
             throw new AssertionError("expected " + method + ", was " + next);
         }

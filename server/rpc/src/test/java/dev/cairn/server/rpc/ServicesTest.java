@@ -280,7 +280,7 @@ class ServicesTest {
         }
 
         @Override
-        public void look(Completion<RaftStatus> completion) {
+        public void status(Completion<RaftStatus> completion) {
             TreeMap<Long, PeerProgress> progress = new TreeMap<>();
             for (long member : new long[] {SELF, OTHER}) {
                 progress.put(

@@ -44,7 +44,7 @@ public final class Requesters {
         this.store = store;
         this.access = access;
         this.verifier = verifier;
-        this.permissions = new PathPermissions(AdminPages.KEY_PREFIX);
+        this.permissions = new PathPermissions(AdminHandlers.KEY_PREFIX);
     }
 
     private record NameAndPassword(String name, String password) {}

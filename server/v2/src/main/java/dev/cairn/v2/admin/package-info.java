@@ -1,7 +1,7 @@
 /**
  * The v2 API except for keys: members, machines, statistics, users and roles, as views of the v3 data.
  *
- * <p>Read first: {@link dev.cairn.v2.admin.AdminPages} (the paths), {@link dev.cairn.v2.admin.Requesters}
+ * <p>Read first: {@link dev.cairn.v2.admin.AdminHandlers} (the paths), {@link dev.cairn.v2.admin.Requesters}
  * (identifies the sender, by Basic authentication), {@link dev.cairn.v2.admin.UserChanges} (v2 changes as
  * changes of v3), {@link dev.cairn.v2.admin.PathPermissions} (patterns of paths as permissions for keys).
  *

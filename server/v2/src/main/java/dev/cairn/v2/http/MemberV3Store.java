@@ -41,17 +41,17 @@ public final class MemberV3Store implements V3Store {
     private final MemberCalls calls;
     private final MemberStatus status;
     private final Executor callbacks;
-    private final Executor slow;
+    private final Executor readers;
 
     /**
      * @param callbacks runs the callbacks of the calls
-     * @param slow runs long tasks; bounded, rejects tasks when it is full
+     * @param readers runs long tasks; bounded, rejects tasks when it is full
      */
-    public MemberV3Store(MemberCalls calls, MemberStatus status, Executor callbacks, Executor slow) {
+    public MemberV3Store(MemberCalls calls, MemberStatus status, Executor callbacks, Executor readers) {
         this.calls = calls;
         this.status = status;
         this.callbacks = callbacks;
-        this.slow = slow;
+        this.readers = readers;
     }
 
     @Override
@@ -185,7 +185,7 @@ public final class MemberV3Store implements V3Store {
     @Override
     public <T> CompletionStage<T> runInBackground(Supplier<T> work) {
         try {
-            return CompletableFuture.supplyAsync(work, slow).thenApplyAsync(done -> done, callbacks);
+            return CompletableFuture.supplyAsync(work, readers).thenApplyAsync(done -> done, callbacks);
         } catch (RejectedExecutionException e) {
             return CompletableFuture.failedFuture(
                     new V3Failure(V3Failure.Kind.OTHER, EtcdError.TOO_MANY_REQUESTS.message()));

@@ -1,7 +1,7 @@
 /**
  * etcd's v2 key API on the client port: {@link dev.cairn.v2} over HTTP.
  *
- * <p>Read first: {@link dev.cairn.v2.http.KeyPages} (requests and responses),
+ * <p>Read first: {@link dev.cairn.v2.http.KeyHandlers} (requests and responses),
  * {@link dev.cairn.v2.http.MemberV3Store} (the store, implemented by calls to the member),
  * {@link dev.cairn.v2.http.KeyAccess} (permissions).
  *

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v2/members} and {@code /v2/machines}: lists and changes the members. Thread-safe; never blocks. */
-final class MemberPages {
+final class MemberHandlers {
     private static final String MEMBERS = "/v2/members";
     private static final String MACHINES = "/v2/machines";
     /** Go's type of the request body, for error messages. */
@@ -37,7 +37,7 @@ final class MemberPages {
     private final Requesters requesters;
 
     /** @param leader returns the leader's ID; 0 when there is none */
-    MemberPages(Cluster cluster, LongSupplier leader, Reconfiguration reconfiguration, Requesters requesters) {
+    MemberHandlers(Cluster cluster, LongSupplier leader, Reconfiguration reconfiguration, Requesters requesters) {
         this.cluster = cluster;
         this.leader = leader;
         this.reconfiguration = reconfiguration;

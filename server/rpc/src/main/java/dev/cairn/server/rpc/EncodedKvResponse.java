@@ -20,8 +20,8 @@ import java.nio.ByteBuffer;
  *
  * @param header the encoded header with its tag and length; the field number is the same in both responses
  */
-record KvAnswer(byte[] header, DeferredResponse rest) implements EncodedResponse {
-    static KvAnswer of(ResponseHeader header, DeferredResponse rest) {
+record EncodedKvResponse(byte[] header, DeferredResponse rest) implements EncodedResponse {
+    static EncodedKvResponse of(ResponseHeader header, DeferredResponse rest) {
         byte[] encoded = new byte[CodedOutputStream.computeMessageSize(TxnResponse.HEADER_FIELD_NUMBER, header)];
         CodedOutputStream out = CodedOutputStream.newInstance(encoded);
         try {
@@ -29,7 +29,7 @@ record KvAnswer(byte[] header, DeferredResponse rest) implements EncodedResponse
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return new KvAnswer(encoded, rest);
+        return new EncodedKvResponse(encoded, rest);
     }
 
     /** The method with a response type that accepts both the generated message and this class. */
@@ -44,7 +44,7 @@ record KvAnswer(byte[] header, DeferredResponse rest) implements EncodedResponse
             implements MethodDescriptor.Marshaller<Object> {
         @Override
         public InputStream stream(Object answer) {
-            return answer instanceof KvAnswer kv ? new Stream(kv) : encoded(generated, answer);
+            return answer instanceof EncodedKvResponse kv ? new Stream(kv) : encoded(generated, answer);
         }
 
         @SuppressWarnings("unchecked")
@@ -72,7 +72,7 @@ record KvAnswer(byte[] header, DeferredResponse rest) implements EncodedResponse
         private final ByteBuffer header;
         private final DeferredResponse rest;
 
-        Stream(KvAnswer answer) {
+        Stream(EncodedKvResponse answer) {
             super(Math.toIntExact(answer.encodedSize()));
             this.header = ByteBuffer.wrap(answer.header);
             this.rest = answer.rest;

@@ -16,7 +16,7 @@ import java.time.Clock;
 import java.util.concurrent.Executor;
 
 /** The v2 API except for keys. Created by the thread that starts the member, then thread-safe. */
-public final class AdminPages {
+public final class AdminHandlers {
     /** The prefix of the v3 keys that store v2 nodes. The paths of permissions follow it. */
     static final ByteString KEY_PREFIX = Layout.file("");
 
@@ -30,13 +30,13 @@ public final class AdminPages {
      */
     public record Users(AuthStore store, Requesters requesters, PasswordHasher hasher, Executor passwords) {}
 
-    private final MemberPages members;
-    private final StatsPages stats;
-    private final AuthPages auth;
+    private final MemberHandlers members;
+    private final StatsHandlers stats;
+    private final AuthHandlers auth;
     private final StoreCounters store;
 
     /** @param proposer proposes without a user */
-    public AdminPages(
+    public AdminHandlers(
             Cluster cluster,
             StatusBoard status,
             Reconfiguration reconfiguration,
@@ -47,9 +47,9 @@ public final class AdminPages {
             Clock clock) {
         PathPermissions permissions = new PathPermissions(KEY_PREFIX);
         store = statistics.store();
-        members = new MemberPages(cluster, status::leader, reconfiguration, users.requesters());
-        stats = new StatsPages(statistics.name(), cluster, status, statistics.traffic(), statistics.store(), clock);
-        auth = new AuthPages(
+        members = new MemberHandlers(cluster, status::leader, reconfiguration, users.requesters());
+        stats = new StatsHandlers(statistics.name(), cluster, status, statistics.traffic(), statistics.store(), clock);
+        auth = new AuthHandlers(
                 cluster.identity().clusterId(),
                 users.requesters(),
                 new UserChanges(users.store(), permissions, reads, proposer, users.passwords()),

@@ -6,7 +6,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import java.util.List;
 
 /** The hashes of this member's store. Thread-safe; slow. */
-public interface OwnHashes {
+public interface LocalHashes {
     /**
      * Computes the hash at the revision; 0 for the current one.
      *
@@ -17,8 +17,8 @@ public interface OwnHashes {
     /** The hashes stored by the last compactions, in any order. */
     List<HashKv> compareCompactionHashes();
 
-    static OwnHashes of(MvccStore store) {
-        return new OwnHashes() {
+    static LocalHashes of(MvccStore store) {
+        return new LocalHashes() {
             @Override
             public HashKv at(long revision) throws KvException {
                 return store.hashKv(revision);

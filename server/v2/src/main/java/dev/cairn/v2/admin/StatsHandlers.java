@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** {@code /v2/stats}: statistics of this member, its followers, and the operations on v2 keys. Thread-safe. */
-final class StatsPages {
+final class StatsHandlers {
     /** The minimum that etcd shows while nothing has been measured. */
     private static final double NO_MINIMUM = 0x1p63;
 
@@ -34,7 +34,7 @@ final class StatsPages {
     private final Instant started;
 
     /** @param clock for the times in responses */
-    StatsPages(
+    StatsHandlers(
             String name, Cluster cluster, StatusBoard status, AppendTraffic traffic, StoreCounters store, Clock clock) {
         this.name = name;
         this.cluster = cluster;

@@ -5,7 +5,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.ReadGate;
-import dev.cairn.server.corruption.OwnHashes;
+import dev.cairn.server.corruption.LocalHashes;
 import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * The HTTP paths of the peer port and their responses. Responses that other members or tools parse are byte for byte
  * those of etcd. Thread-safe.
  */
-public final class PeerPages {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerPages.class);
+public final class PeerHandlers {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerHandlers.class);
 
     static final String CLUSTER_ID = "X-Etcd-Cluster-Id";
     static final String HASH_KV = "/members/hashkv";
@@ -50,29 +50,29 @@ public final class PeerPages {
     private static final String PROBING = "/raft/probing";
 
     private final Cluster cluster;
-    private final OwnHashes hashes;
+    private final LocalHashes hashes;
     private final ReadGate reads;
     private final Promotion promotion;
     private final BooleanSupplier downgradeEnabled;
-    private final Executor slow;
+    private final Executor fullScans;
 
     /**
      * @param downgradeEnabled whether the cluster is being downgraded, as far as the log has been applied
-     * @param slow runs tasks that read the whole store
+     * @param fullScans runs tasks that read the whole store
      */
-    public PeerPages(
+    public PeerHandlers(
             Cluster cluster,
-            OwnHashes hashes,
+            LocalHashes hashes,
             ReadGate reads,
             Promotion promotion,
             BooleanSupplier downgradeEnabled,
-            Executor slow) {
+            Executor fullScans) {
         this.cluster = cluster;
         this.hashes = hashes;
         this.reads = reads;
         this.promotion = promotion;
         this.downgradeEnabled = downgradeEnabled;
-        this.slow = slow;
+        this.fullScans = fullScans;
     }
 
     /** Creates the router for all paths, including the lease requests. */
@@ -150,7 +150,7 @@ public final class PeerPages {
         }
         CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
         try {
-            slow.execute(() -> {
+            fullScans.execute(() -> {
                 try {
                     answer.complete(hashKv(revision));
                 } catch (RuntimeException e) {

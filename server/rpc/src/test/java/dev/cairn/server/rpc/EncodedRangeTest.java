@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Goal: the custom encoding equals that of the generated classes, byte for byte, whether it is drained or read. */
-class RangeAnswerTest {
+class EncodedRangeTest {
     private static final ResponseHeader HEADER = ResponseHeader.newBuilder()
             .setClusterId(-1)
             .setMemberId(7)
@@ -32,11 +32,11 @@ class RangeAnswerTest {
     @ValueSource(ints = {0, 1, 3, 1000})
     void shouldEncodeLikeTheGeneratedClass(int keys) throws IOException {
         for (boolean more : new boolean[] {false, true}) {
-            RangeAnswer answer = answer(keys, more);
+            EncodedRange answer = answer(keys, more);
             RangeResponse expected =
                     answer.result().toResponse().toBuilder().setHeader(HEADER).build();
 
-            try (InputStream stream = RangeAnswer.MARSHALLER.stream(answer)) {
+            try (InputStream stream = EncodedRange.MARSHALLER.stream(answer)) {
                 assertThat(stream.available()).isEqualTo(expected.getSerializedSize());
                 ByteArrayOutputStream drained = new ByteArrayOutputStream();
                 assertThat(((Drainable) stream).drainTo(drained)).isEqualTo(expected.getSerializedSize());
@@ -44,7 +44,7 @@ class RangeAnswerTest {
                 assertThat(stream.available()).isZero();
                 assertThat(stream.read()).isEqualTo(-1);
             }
-            try (InputStream stream = RangeAnswer.MARSHALLER.stream(answer)) {
+            try (InputStream stream = EncodedRange.MARSHALLER.stream(answer)) {
                 assertThat(stream.read()).isEqualTo(expected.toByteArray()[0] & 0xff);
                 ByteArrayOutputStream rest = new ByteArrayOutputStream();
                 ((Drainable) stream).drainTo(rest);
@@ -69,7 +69,7 @@ class RangeAnswerTest {
                     .build()
                     .toByteArray();
 
-            try (InputStream stream = RangeAnswer.MARSHALLER.stream(RangeAnswer.chunk(last ? HEADER : null, shown))) {
+            try (InputStream stream = EncodedRange.MARSHALLER.stream(EncodedRange.chunk(last ? HEADER : null, shown))) {
                 assertThat(stream.available()).isEqualTo(bytes.length);
                 assertThat(stream.readAllBytes()).isEqualTo(bytes);
             }
@@ -79,13 +79,13 @@ class RangeAnswerTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 5, 6, 7, 1000, 16384})
     void shouldReadInPiecesOfAnySize(int piece) throws IOException {
-        RangeAnswer answer = answer(300, true);
+        EncodedRange answer = answer(300, true);
         byte[] expected = answer.result().toResponse().toBuilder()
                 .setHeader(HEADER)
                 .build()
                 .toByteArray();
 
-        try (InputStream stream = RangeAnswer.MARSHALLER.stream(answer)) {
+        try (InputStream stream = EncodedRange.MARSHALLER.stream(answer)) {
             ByteArrayOutputStream read = new ByteArrayOutputStream();
             for (byte[] some = stream.readNBytes(piece); some.length > 0; some = stream.readNBytes(piece)) {
                 read.writeBytes(some);
@@ -93,7 +93,7 @@ class RangeAnswerTest {
             }
             assertThat(read.toByteArray()).isEqualTo(expected);
         }
-        try (InputStream stream = RangeAnswer.MARSHALLER.stream(answer)) {
+        try (InputStream stream = EncodedRange.MARSHALLER.stream(answer)) {
             ByteBuffer all = ByteBuffer.allocateDirect(expected.length);
             ByteBuffer some = ByteBuffer.allocateDirect(piece);
             while (((ReadableByteChannel) stream).read(some.clear()) > 0) {
@@ -105,7 +105,7 @@ class RangeAnswerTest {
             all.get(read);
             assertThat(read).isEqualTo(expected);
         }
-        try (InputStream stream = RangeAnswer.MARSHALLER.stream(answer)) {
+        try (InputStream stream = EncodedRange.MARSHALLER.stream(answer)) {
             byte[] begin = stream.readNBytes(piece);
             ByteArrayOutputStream read = new ByteArrayOutputStream();
             read.writeBytes(begin);
@@ -114,7 +114,7 @@ class RangeAnswerTest {
         }
     }
 
-    private static RangeAnswer answer(int keys, boolean more) {
+    private static EncodedRange answer(int keys, boolean more) {
         List<ByteString> keyValues = new ArrayList<>();
         for (int i = 0; i < keys; i++) {
             keyValues.add(KeyValue.newBuilder()
@@ -124,6 +124,6 @@ class RangeAnswerTest {
                     .build()
                     .toByteString());
         }
-        return RangeAnswer.whole(HEADER, new RangeResult(300, keys == 0 ? 0 : keys + 5, more, keyValues));
+        return EncodedRange.whole(HEADER, new RangeResult(300, keys == 0 ? 0 : keys + 5, more, keyValues));
     }
 }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The HTTP handler for {@code /v2/keys} and all paths below. Thread-safe; a request is handled on the event loop of its
  * connection.
  */
-public final class KeyPages {
+public final class KeyHandlers {
     private static final String ROOT = "/v2/keys";
     private static final Set<String> METHODS = Set.of("HEAD", "GET", "PUT", "POST", "DELETE");
     private static final String JSON = "application/json";
@@ -39,7 +39,7 @@ public final class KeyPages {
     private final Function<Executor, V3Store> store;
 
     /** @param store creates the store for one request, whose results are delivered on the executor */
-    public KeyPages(
+    public KeyHandlers(
             String clusterId,
             KeyAccess access,
             KeyOperations operations,

@@ -14,14 +14,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes a {@link RangeAnswer} while the transport reads it, at once or in pieces. So a long response that waits for a
+ * Encodes a {@link EncodedRange} while the transport reads it, at once or in pieces. So a long response that waits for a
  * slow client uses only the memory of its key-values, without a copy, and a very long one only that of the next
  * key-values. Confined to one thread at a time.
  *
  * <p>The key-values are already encoded. On the wire an embedded message consists of tag, length and its bytes, so only
  * tag and length have to be added.
  */
-final class RangeAnswerStream extends EncodedStream {
+final class EncodedRangeStream extends EncodedStream {
     /** The size of the pieces in which the deferred part is written when the transport reads everything at once. */
     private static final int PIECE_BYTES = 16 << 10;
 
@@ -41,7 +41,7 @@ final class RangeAnswerStream extends EncodedStream {
     private ByteString keyValue = ByteString.EMPTY;
     private int keyValueSent;
 
-    RangeAnswerStream(RangeAnswer answer) {
+    EncodedRangeStream(EncodedRange answer) {
         super(Math.toIntExact(answer.encodedSize()));
         this.deferred = answer.result().deferred();
         this.keyValues = answer.result().keyValues().iterator();

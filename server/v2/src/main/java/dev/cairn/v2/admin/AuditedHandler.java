@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Records the requests of the v2 API in the audit, each with its path as the key. Thread-safe. */
-public record AuditedPages(HttpHandler pages, Requesters requesters, AuditLog audit) implements HttpHandler {
+public record AuditedHandler(HttpHandler pages, Requesters requesters, AuditLog audit) implements HttpHandler {
     @Override
     public boolean answersEarly(HttpRequest head) {
         return pages.answersEarly(head);

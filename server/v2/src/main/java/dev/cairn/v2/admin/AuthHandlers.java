@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v2/auth}: users, roles, and the switch for authentication. Thread-safe; never blocks. */
-final class AuthPages {
+final class AuthHandlers {
     private static final String AUTH = "/v2/auth";
     private static final String USERS = AUTH + "/users";
     private static final String ROLES = AUTH + "/roles";
@@ -26,7 +26,7 @@ final class AuthPages {
     private final UserPlans users;
     private final RolePlans roles;
 
-    AuthPages(long clusterId, Requesters requesters, UserChanges changes, UserPlans users, RolePlans roles) {
+    AuthHandlers(long clusterId, Requesters requesters, UserChanges changes, UserPlans users, RolePlans roles) {
         this.clusterId = clusterId;
         this.requesters = requesters;
         this.changes = changes;

@@ -18,8 +18,8 @@ import java.util.AbstractList;
  * The response to {@code LeaseLeases}. It holds only the IDs, counted in {@link ResponseMemory}, and encodes them while
  * they are sent. As generated objects, a million leases would take more than 100 MB for each caller.
  */
-final class LeaseListAnswer implements EncodedResponse {
-    static final MethodDescriptor<LeaseLeasesRequest, LeaseListAnswer> METHOD =
+final class EncodedLeaseList implements EncodedResponse {
+    static final MethodDescriptor<LeaseLeasesRequest, EncodedLeaseList> METHOD =
             LeaseGrpc.getLeaseLeasesMethod().toBuilder(
                             LeaseGrpc.getLeaseLeasesMethod().getRequestMarshaller(), new Marshaller())
                     .build();
@@ -36,20 +36,20 @@ final class LeaseListAnswer implements EncodedResponse {
     private final long[] ids;
     private final ResponseMemory.Share memory;
 
-    private LeaseListAnswer(ResponseHeader header, long[] ids, ResponseMemory.Share memory) {
+    private EncodedLeaseList(ResponseHeader header, long[] ids, ResponseMemory.Share memory) {
         this.header = LeaseLeasesResponse.newBuilder().setHeader(header).build().toByteString();
         this.ids = ids;
         this.memory = memory;
     }
 
     /** @throws KvException RESPONSE_TOO_LARGE */
-    static LeaseListAnswer of(ResponseHeader header, Lessor lessor) throws KvException {
+    static EncodedLeaseList of(ResponseHeader header, Lessor lessor) throws KvException {
         try (ResponseMemory.Share sorting = ResponseMemory.ofProcess().share()) {
             sorting.take(SORTING_BYTES * lessor.size());
             long[] ids = lessor.leases();
             ResponseMemory.Share memory = ResponseMemory.ofProcess().share();
             memory.take((long) Long.BYTES * ids.length);
-            return new LeaseListAnswer(header, ids, memory);
+            return new EncodedLeaseList(header, ids, memory);
         }
     }
 
@@ -87,14 +87,14 @@ final class LeaseListAnswer implements EncodedResponse {
         }
     }
 
-    private static final class Marshaller implements MethodDescriptor.Marshaller<LeaseListAnswer> {
+    private static final class Marshaller implements MethodDescriptor.Marshaller<EncodedLeaseList> {
         @Override
-        public InputStream stream(LeaseListAnswer answer) {
+        public InputStream stream(EncodedLeaseList answer) {
             return new ConcatenatedStream(answer.new Parts(), Math.toIntExact(answer.encodedSize()), answer::close);
         }
 
         @Override
-        public LeaseListAnswer parse(InputStream stream) {
+        public EncodedLeaseList parse(InputStream stream) {
             throw new IllegalStateException("a server does not decode responses");
         }
     }

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  * A {@code RangeResponse} to be sent, alone or as a {@code RangeStreamResponse}. Its key-values are already encoded:
  * they are copied after their tags and never decoded.
  */
-final class RangeAnswer implements EncodedResponse {
+final class EncodedRange implements EncodedResponse {
     /** Encodes responses. It never has to decode one. */
-    static final MethodDescriptor.Marshaller<RangeAnswer> MARSHALLER = new MethodDescriptor.Marshaller<>() {
+    static final MethodDescriptor.Marshaller<EncodedRange> MARSHALLER = new MethodDescriptor.Marshaller<>() {
         @Override
-        public InputStream stream(RangeAnswer answer) {
-            return new RangeAnswerStream(answer);
+        public InputStream stream(EncodedRange answer) {
+            return new EncodedRangeStream(answer);
         }
 
         @Override
-        public RangeAnswer parse(InputStream stream) {
+        public EncodedRange parse(InputStream stream) {
             throw new IllegalStateException("a server does not decode range responses");
         }
     };
@@ -38,7 +38,7 @@ final class RangeAnswer implements EncodedResponse {
     private final int endSize;
     private final long responseSize;
 
-    private RangeAnswer(@Nullable ResponseHeader header, RangeResult result, boolean inStream) {
+    private EncodedRange(@Nullable ResponseHeader header, RangeResult result, boolean inStream) {
         this.header = header;
         this.result = result;
         this.inStream = inStream;
@@ -54,13 +54,13 @@ final class RangeAnswer implements EncodedResponse {
     }
 
     /** The response to a {@code Range}. */
-    static RangeAnswer whole(ResponseHeader header, RangeResult result) {
-        return new RangeAnswer(header, result, false);
+    static EncodedRange whole(ResponseHeader header, RangeResult result) {
+        return new EncodedRange(header, result, false);
     }
 
     /** A part of the response to a {@code RangeStream}. Only the last part has a header. */
-    static RangeAnswer chunk(@Nullable ResponseHeader header, RangeResult result) {
-        return new RangeAnswer(header, result, true);
+    static EncodedRange chunk(@Nullable ResponseHeader header, RangeResult result) {
+        return new EncodedRange(header, result, true);
     }
 
     private static int endSize(RangeResult result) {
