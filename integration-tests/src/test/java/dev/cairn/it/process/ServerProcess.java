@@ -124,7 +124,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** The status and the text of a page of the client port. */
     public String page(String path) {
-        return FailPointControl.request(this, "GET", clientUrl() + path, "");
+        return Http.request(this, "GET", clientUrl() + path, "");
     }
 
     /** Uses TLS between members, with these flags for every start. */
