@@ -107,6 +107,8 @@
             <configuration>
               <systemPropertyVariables>
                 <cairn.profile>${cairn.profile}</cairn.profile>
+                <!-- For OracleBuild. -->
+                <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
               </systemPropertyVariables>
             </configuration>
           </plugin>

@@ -11,10 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Locates the programs under test and those to compare with. Thread-safe.
@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Our server: the system property {@code cairn.bin}; the default is {@code bin/etcd} of the repository. It must
  *       exist, otherwise tests fail.
- *   <li>The real etcd and its tools: the system property {@code cairn.oracle.bin} names a directory; by default they
- *       are built once from {@code integration-tests/oracle}. If Go is not available, the test is skipped with a
- *       message.
+ *   <li>The real etcd and its tools: the system property {@code cairn.oracle.bin} names a directory; by default each
+ *       is built from {@code integration-tests/oracle} at its first use. If Go is not available, the test is skipped
+ *       with a message.
  * </ul>
  */
 public final class Programs {
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
-    private static @Nullable Path oracle;
+    private static final Set<String> BUILT = new HashSet<>();
 
     private Programs() {}
 
@@ -58,7 +58,8 @@ public final class Programs {
 
     /** A program of the real etcd: {@code etcd}, {@code etcdctl}, {@code common.test} and so on. */
     public static Path real(String name) {
-        Path path = oracleDirectory().resolve(name);
+        String given = System.getProperty("cairn.oracle.bin", "");
+        Path path = (given.isEmpty() ? build(name) : Path.of(given).toAbsolutePath()).resolve(name);
         if (!Files.isExecutable(path)) {
             throw new IllegalStateException("Not in the oracle directory: " + path);
         }
@@ -81,18 +82,14 @@ public final class Programs {
         return repository().resolve("integration-tests/oracle");
     }
 
-    private static synchronized Path oracleDirectory() {
-        if (oracle == null) {
-            String given = System.getProperty("cairn.oracle.bin", "");
-            oracle = given.isEmpty() ? build() : Path.of(given).toAbsolutePath();
-        }
-        return Objects.requireNonNull(oracle);
-    }
-
-    private static Path build() {
+    /** Returns the directory that contains the program. */
+    private static synchronized Path build(String name) {
         Path directory = repository().resolve("integration-tests/target/oracle/bin");
+        if (BUILT.contains(name)) {
+            return directory;
+        }
         assumeTrue(
-                onPath("go").isPresent(),
+                hasGo(),
                 "Skipped: real etcd is built from its Go modules, and Go is not on the PATH; -Dcairn.oracle.bin= may name"
                         + " a directory that has it ready");
         // Another test process may start the same build concurrently.
@@ -102,23 +99,19 @@ public final class Programs {
                         StandardOpenOption.WRITE);
                 FileLock lock = channel.lock()) {
             Command.Result result = Command.run(
-                    List.of(oracleSources().resolve("build").toString(), directory.toString()), BUILD_TIMEOUT);
+                    List.of(oracleSources().resolve("build").toString(), directory.toString(), name), BUILD_TIMEOUT);
             if (result.exit() != 0) {
-                throw new IllegalStateException("The build of real etcd failed: " + result + " under " + lock);
+                throw new IllegalStateException("The build of " + name + " failed: " + result + " under " + lock);
             }
+            BUILT.add(name);
             return directory;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static Optional<Path> onPath(String program) {
-        for (String directory : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
-            Path candidate = Path.of(directory, program);
-            if (!directory.isEmpty() && Files.isExecutable(candidate)) {
-                return Optional.of(candidate);
-            }
-        }
-        return Optional.empty();
+    static boolean hasGo() {
+        return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+                .anyMatch(directory -> !directory.isEmpty() && Files.isExecutable(Path.of(directory, "go")));
     }
 }
