@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -15,11 +16,11 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -32,15 +33,20 @@ import org.junit.jupiter.api.io.TempDir;
  * suite is run with a directory that contains our server and the official tools. Skipped tests are listed with their
  * reasons, and each entry of the list must refer to an existing test.
  *
- * <p>{@code -Dcairn.suite.run=regex} runs only some tests, like {@code go test -run}.
+ * <p>Each test of the suite runs in its own process. The tests mostly wait and use fixed ports, so several run at the
+ * same time in network namespaces, if the user may create those. {@code -Dcairn.suite.jobs=N} sets how many, and {@code
+ * -Dcairn.suite.run=regex} selects top-level tests.
  */
 @Tag("suite")
 @Timeout(value = 45, unit = TimeUnit.MINUTES)
 class CommonSuiteTest {
-    /** More than twice the duration on a typical machine. */
-    private static final Duration LIMIT = Duration.ofMinutes(30);
+    /** For one test; several times the duration of the longest. */
+    private static final Duration LIMIT = Duration.ofMinutes(10);
 
-    private static final Pattern RESULT = Pattern.compile("^ *--- (PASS|FAIL|SKIP): (\\S+) \\(([0-9.]+)s\\)");
+    private static final int JOBS = Integer.getInteger("cairn.suite.jobs", 2);
+    private static final List<String> IN_NAMESPACE =
+            List.of("unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh");
+    private static final Pattern RESULT = Pattern.compile("^ *--- (PASS|FAIL|SKIP): (\\S+) \\([0-9.]+s\\)");
     private static final int OUTPUT_MAX = 20_000;
 
     @TempDir
@@ -64,82 +70,114 @@ class CommonSuiteTest {
         }
     }
 
+    /** A finished process of the suite with one top-level test. */
+    private record Run(String test, Command.Result result) {
+        /** The names of the test and of its subtests with this outcome. */
+        List<String> names(String outcome) {
+            return result.out()
+                    .lines()
+                    .map(RESULT::matcher)
+                    .filter(matcher -> matcher.find() && matcher.group(1).equals(outcome))
+                    .map(matcher -> matcher.group(2))
+                    .toList();
+        }
+
+        boolean passed() {
+            return result.exit() == 0 && names("PASS").contains(test);
+        }
+    }
+
     @Test
-    void shouldPassTheTestsOfEtcd() throws IOException {
-        Path suite = Programs.real("common.test");
+    void shouldPassTheTestsOfEtcd() throws Exception {
         List<Omission> omissions = omissions();
-        List<String> all = Command.run(List.of(suite.toString(), "-test.list", "."), Duration.ofSeconds(30))
+        List<String> tests = tests(omissions);
+        List<String> suite = List.of(
+                Programs.real("common.test").toString(),
+                "-bin-dir=" + programs(),
+                "-test.v",
+                "-test.timeout=" + LIMIT.toMinutes() + "m",
+                "-test.skip=" + omissions.stream().map(Omission::expression).collect(joining("|")));
+        Path folder = workingDirectory();
+        boolean isolated = canCreateNamespaces();
+        List<String> command = isolated ? concat(IN_NAMESPACE, suite) : suite;
+
+        List<Run> runs = runAll(command, folder, tests, isolated ? JOBS : 1);
+        // A test may fail once: the suite gives three members that start concurrently the same few seconds on every
+        // machine. The second run has the machine for itself.
+        runs.replaceAll(first -> {
+            if (first.passed()) {
+                return first;
+            }
+            tell("once more: " + first.test() + ", after a failure of " + first.names("FAIL"));
+            return run(command, folder, first.test());
+        });
+        report(runs, omissions);
+        assertThat(runs.stream().filter(run -> !run.passed()).map(run -> run.test() + ": " + tail(run.result())))
+                .as("tests that failed twice")
+                .isEmpty();
+    }
+
+    /** The top-level tests to run. */
+    private static List<String> tests(List<Omission> omissions) {
+        List<String> all = Command.run(List.of(Programs.real("common.test").toString(), "-test.list", "."), LIMIT)
                 .success()
                 .lines()
                 .toList();
-        assertThat(omissions.stream().filter(Omission::isWholeTest).map(Omission::name))
-                .as("tests in the list that the suite has")
-                .isSubsetOf(all);
+        List<String> omitted = omissions.stream()
+                .filter(Omission::isWholeTest)
+                .map(Omission::name)
+                .toList();
+        assertThat(omitted).as("tests in the list that the suite has").isSubsetOf(all);
+        List<String> tests = all.stream()
+                .filter(test -> !omitted.contains(test))
+                .filter(Pattern.compile(System.getProperty("cairn.suite.run", ""))
+                        .asPredicate())
+                .toList();
+        assertThat(tests).as("selected tests").isNotEmpty();
+        return tests;
+    }
 
-        Path programs = programs();
-        Path folder = workingDirectory(suite);
-        String only = System.getProperty("cairn.suite.run", "");
-        Set<String> failed = new TreeSet<>();
-        Set<String> left = new TreeSet<>(all);
-        omissions.forEach(omission -> left.remove(omission.name));
-        String expression = only;
-        while (true) {
-            Command.Result result = run(suite, programs, folder, omissions, expression);
-            Map<String, List<String>> names = results(result);
-            report(names, omissions);
-            Set<String> failing = withoutTimes(names, "FAIL");
-            failing.removeIf(name -> name.contains("/"));
-            // A test may fail once: the suite gives three members that start concurrently the same few seconds on every
-            // machine.
-            assertThat(failing).as("not for the second time\n" + tail(result)).noneMatch(failed::contains);
-            failed.addAll(failing);
-            // A failure after the end of its test ends the whole suite, and the remaining tests have not run.
-            boolean over = only.isEmpty() ? !left.removeAll(withoutTimes(names, "PASS")) : failing.isEmpty();
-            if (result.exit() == 0) {
-                assertThat(only.isEmpty() ? left : Set.of())
-                        .as("tests that have not run")
-                        .isEmpty();
-                return;
+    private static boolean canCreateNamespaces() {
+        try {
+            return Command.run(concat(IN_NAMESPACE, List.of("true")), LIMIT).exit() == 0;
+        } catch (UncheckedIOException e) {
+            // There is no program unshare.
+            return false;
+        }
+    }
+
+    private static List<Run> runAll(List<String> command, Path folder, List<String> tests, int jobs)
+            throws InterruptedException, ExecutionException {
+        ExecutorService pool = Executors.newFixedThreadPool(jobs);
+        try {
+            List<Future<Run>> started = tests.stream()
+                    .map(test -> pool.submit(() -> run(command, folder, test)))
+                    .toList();
+            List<Run> runs = new ArrayList<>();
+            for (Future<Run> run : started) {
+                runs.add(run.get());
             }
-            assertThat(over).as("a run without a result\n" + tail(result)).isFalse();
-            expression = "^(" + String.join("|", only.isEmpty() ? left : failing) + ")$";
-            tell("once more: " + expression);
+            return runs;
+        } finally {
+            pool.shutdownNow();
         }
     }
 
-    private static Command.Result run(
-            Path suite, Path programs, Path folder, List<Omission> omissions, String expression) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                suite.toString(),
-                "-bin-dir=" + programs,
-                "-test.v",
-                "-test.timeout=" + LIMIT.toMinutes() + "m",
-                "-test.skip=" + omissions.stream().map(Omission::expression).collect(joining("|"))));
-        if (!expression.isEmpty()) {
-            command.add("-test.run=" + expression);
-        }
-        return Command.start(command, Map.of("E2E_TEST_MINIMAL", "true"), folder)
-                .input("")
-                .await(LIMIT.plusMinutes(1));
+    private static Run run(List<String> command, Path folder, String test) {
+        List<String> arguments = concat(command, List.of("-test.run=^" + test + "$"));
+        return new Run(
+                test,
+                Command.start(arguments, Map.of("E2E_TEST_MINIMAL", "true"), folder)
+                        .input("")
+                        .await(LIMIT.plusMinutes(1)));
     }
 
-    /** Test names with durations, by result. */
-    private static Map<String, List<String>> results(Command.Result result) {
-        Map<String, List<String>> names = new TreeMap<>();
-        for (String line : (Iterable<String>) result.out().lines()::iterator) {
-            Matcher matcher = RESULT.matcher(line);
-            if (matcher.find()) {
-                names.computeIfAbsent(matcher.group(1), key -> new ArrayList<>())
-                        .add(matcher.group(2) + " (" + matcher.group(3) + " s)");
-            }
-        }
-        return names;
+    private static List<String> concat(List<String> first, List<String> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
-    private static Set<String> withoutTimes(Map<String, List<String>> names, String outcome) {
-        Set<String> plain = new TreeSet<>();
-        names.getOrDefault(outcome, List.of()).forEach(name -> plain.add(name.replaceAll(" .*", "")));
-        return plain;
+    private static int count(List<Run> runs, String outcome) {
+        return runs.stream().mapToInt(run -> run.names(outcome).size()).sum();
     }
 
     @SuppressWarnings("SystemOut")
@@ -148,14 +186,14 @@ class CommonSuiteTest {
     }
 
     /** Every run logs the counts and the reasons, including successful ones. */
-    private static void report(Map<String, List<String>> names, List<Omission> omissions) {
+    private static void report(List<Run> runs, List<Omission> omissions) {
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         omissions.forEach(omission -> byReason.computeIfAbsent(omission.reason, key -> new ArrayList<>())
                 .add(omission.name));
         StringBuilder text = new StringBuilder("etcd's suite: ");
-        text.append(names.getOrDefault("PASS", List.of()).size()).append(" passed, ");
-        text.append(names.getOrDefault("FAIL", List.of()).size()).append(" failed, ");
-        text.append(names.getOrDefault("SKIP", List.of()).size()).append(" skipped by the suite itself; left out:\n");
+        text.append(count(runs, "PASS")).append(" passed, ");
+        text.append(count(runs, "FAIL")).append(" failed, ");
+        text.append(count(runs, "SKIP")).append(" skipped by the suite itself; left out:\n");
         byReason.forEach((reason, left) -> text.append("  ")
                 .append(left.size())
                 .append(": ")
@@ -185,9 +223,17 @@ class CommonSuiteTest {
     private Path programs() throws IOException {
         Path programs = Files.createDirectory(directory.resolve("programs"));
         Path server = programs.resolve("etcd");
-        // Hundreds of short-lived clusters spend most of their time starting. Set in a script, since the suite does not
-        // pass on environment variables.
-        Files.writeString(server, "#!/bin/sh\nCAIRN_PROFILE=small exec '" + Programs.ours() + "' \"$@\"\n");
+        // The suite asks for the version before each start of a member, which would start another JVM each time.
+        Path version = Files.writeString(
+                directory.resolve("version"),
+                Command.run(List.of(Programs.ours().toString(), "--version"), LIMIT)
+                        .success());
+        // A script sets the profile, since the suite does not pass on environment variables.
+        Files.writeString(server, """
+                #!/bin/sh
+                [ "$*" != --version ] || exec cat '%s'
+                CAIRN_PROFILE=%s exec '%s' "$@"
+                """.formatted(version, Programs.profile(), Programs.ours()));
         Files.setPosixFilePermissions(server, PosixFilePermissions.fromString("rwxr-xr-x"));
         for (String tool : List.of("etcdctl", "etcdutl")) {
             Files.createSymbolicLink(programs.resolve(tool), Programs.real(tool));
@@ -196,8 +242,8 @@ class CommonSuiteTest {
     }
 
     /** The suite expects its certificates in {@code ../fixtures}. */
-    private Path workingDirectory(Path suite) throws IOException {
-        Files.createSymbolicLink(directory.resolve("fixtures"), suite.resolveSibling("fixtures"));
+    private Path workingDirectory() throws IOException {
+        Files.createSymbolicLink(directory.resolve("fixtures"), Programs.real("fixtures"));
         return Files.createDirectory(directory.resolve("common"));
     }
 
