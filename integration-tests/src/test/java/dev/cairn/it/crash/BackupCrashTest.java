@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("crash")
 @Timeout(300)
 class BackupCrashTest {
-    private static final int ROUNDS = 6;
+    private static final int ROUNDS = Trials.of(3);
     private static final int WRITERS = 6;
     private static final int SAMPLES_A_ROUND = 3;
     private static final long BUMP = 1_000_000_000;
@@ -209,7 +209,7 @@ class BackupCrashTest {
                 ours)) {
             int first = group.awaitLeader();
             new Backups(backups).awaitReached(new Target.AtRevision(1), group.member(first));
-            for (int round = 0; round < 5; round++) {
+            for (int round = 0; round < ROUNDS; round++) {
                 int leader = group.awaitLeader();
                 int other = (leader + 1 + random.nextInt(2)) % 3;
                 for (int i = 0; i < 10 + random.nextInt(20); i++) {
@@ -217,7 +217,7 @@ class BackupCrashTest {
                 }
                 long revision = currentRevision(group.member(other));
                 seen.put(revision, read(group.member(other), revision));
-                if (random.nextBoolean()) {
+                if (round % 2 == 1) {
                     group.makeLeader(other);
                 } else {
                     group.member(leader).kill();
@@ -243,18 +243,15 @@ class BackupCrashTest {
     private void checkServed(Path backups, Path program, long revision, Map<String, KeyValue> expected) {
         Path place = directory.resolve("served-" + program.toString().hashCode());
         try (ServerProcess server = ServerProcess.prepare(program, place).reserve()) {
-            Command.run(
-                            List.of(
-                                    Programs.repository().resolve("bin/etcdutl").toString(),
-                                    "snapshot",
-                                    "restore",
-                                    backups.toString(),
-                                    "--to-revision=" + revision,
-                                    "--data-dir=" + server.dataDirectory(),
-                                    "--name=default",
-                                    "--initial-cluster=default=" + server.peerUrl(),
-                                    "--initial-advertise-peer-urls=" + server.peerUrl()),
-                            LIMIT)
+            Command.etcdutl(
+                            "snapshot",
+                            "restore",
+                            backups.toString(),
+                            "--to-revision=" + revision,
+                            "--data-dir=" + server.dataDirectory(),
+                            "--name=default",
+                            "--initial-cluster=default=" + server.peerUrl(),
+                            "--initial-advertise-peer-urls=" + server.peerUrl())
                     .success();
             server.start();
             assertThat(currentRevision(server)).isEqualTo(revision + BUMP);

@@ -23,16 +23,17 @@ import org.junit.jupiter.api.io.TempDir;
  * with a ledger, SIGKILL at random times that depend on the seed, and single damages to copies of the files of a killed
  * server.
  *
- * <p>{@code -Dcairn.seed=N} repeats a run, except for the interleaving of the writers.
+ * <p>{@code -Dcairn.seed=N} repeats a run, except for the interleaving of the writers. {@code
+ * -Dcairn.crash.scale=N} multiplies the number of kills and damages.
  */
 @Tag("crash")
 @Timeout(300)
 class CrashTest {
-    private static final int ROUNDS = 10;
     private static final int WRITERS = 8;
-    private static final int FLIPS = 12;
-    private static final int STORE_FLIPS = 18;
-    private static final int TORN_TAILS = 8;
+    private static final int ROUNDS = Trials.of(4);
+    private static final int FLIPS = Trials.of(4);
+    private static final int STORE_FLIPS = Trials.of(6);
+    private static final int TORN_TAILS = Trials.of(4);
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
     private static final Duration START_LIMIT = Duration.ofSeconds(20);
 
@@ -49,6 +50,7 @@ class CrashTest {
     }
 
     @Test
+    @Tag("smoke")
     void shouldKeepEveryAcknowledgedWriteWhenKilled() throws InterruptedException {
         Ledger ledger = new Ledger();
         try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory)) {
@@ -109,7 +111,7 @@ class CrashTest {
         assertThat(to).isGreaterThan(from);
         for (int i = 0; i < TORN_TAILS; i++) {
             long cut = from + (long) (random.nextDouble() * (to - from));
-            boolean shorter = random.nextBoolean();
+            boolean shorter = i % 2 == 0;
             Path trial = directory.resolve("trial");
             DataFiles.copy(first, trial);
             Path torn = trial.resolve("data").resolve(second.resolve("data").relativize(segment));

@@ -104,17 +104,19 @@ class FailPointCrashTest {
             dieAtTheStart(server, point);
         } else {
             @Nullable HashKVResponse before;
-            try (Provocations calls = new Provocations(server);
-                    Writers writers = new Writers(ledger, server.target(), round, WRITERS, random)) {
-                int target = ledger.acknowledged() + WRITES_BEFORE + random.nextInt(WRITES_BEFORE);
-                assertThat(writers.awaitAcknowledged(target)).as("writes").isTrue();
+            try (Provocations calls = new Provocations(server)) {
+                // Before the writers start: each later round reads again all that they write.
                 long lease = calls.grant(ledger, round + "/leased");
                 leases.put(lease, round + "/leased");
                 before = calls.hash(chronicle.read());
-                FailPointControl.set(server, point.etcdName(), "panic");
-                chronicle.compacting(chronicle.read());
-                while (server.isRunning()) {
-                    calls.lead(point, lease, chronicle.read());
+                try (Writers writers = new Writers(ledger, server.target(), round, WRITERS, random)) {
+                    int target = ledger.acknowledged() + WRITES_BEFORE + random.nextInt(WRITES_BEFORE);
+                    assertThat(writers.awaitAcknowledged(target)).as("writes").isTrue();
+                    FailPointControl.set(server, point.etcdName(), "panic");
+                    chronicle.compacting(chronicle.read());
+                    while (server.isRunning()) {
+                        calls.lead(point, lease, chronicle.read());
+                    }
                 }
             }
             shouldHaveDiedAt(server, point);

@@ -2,17 +2,14 @@ package dev.cairn.it.oracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.TestSources;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The coverage table has a row for each part of the API, and refers only to existing tests. */
+@Tag("smoke")
 class ApiCoverageTest {
     private static final int EXCUSED_MAX = 8;
 
@@ -23,13 +20,9 @@ class ApiCoverageTest {
 
     @Test
     void shouldNameTestsThatExist() throws IOException {
-        Set<String> tests;
-        try (Stream<Path> files = Files.walk(Programs.repository())) {
-            tests = files.map(path -> path.getFileName().toString())
-                    .filter(name -> name.endsWith("Test.java"))
-                    .map(name -> name.substring(0, name.length() - ".java".length()))
-                    .collect(Collectors.toCollection(TreeSet::new));
-        }
+        List<String> tests = TestSources.all().stream()
+                .map(source -> source.getFileName().toString().replace(".java", ""))
+                .toList();
         assertThat(tests).containsAll(ApiCoverage.read().testByName().values());
     }
 

@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
@@ -85,11 +86,18 @@ class ErrorsTest {
         void run(ServerProcess server, CensusClient client, List<String> outcomes) throws Exception;
     }
 
-    /** Runs the script on both servers; returns the common results. */
+    /** Runs the script on both servers at the same time, since scripts mostly wait; returns the common results. */
     private List<String> onBoth(Script script, String... flags) throws Exception {
-        List<String> real = run(Programs.real("etcd"), "real", script, flags);
-        assertThat(run(Programs.ours(), "ours", script, flags)).isEqualTo(real);
-        return real;
+        Path etcd = Programs.real("etcd");
+        FutureTask<List<String>> real = new FutureTask<>(() -> run(etcd, "real", script, flags));
+        Thread thread = new Thread(real, "real");
+        thread.start();
+        try {
+            assertThat(run(Programs.ours(), "ours", script, flags)).isEqualTo(real.get());
+            return real.get();
+        } finally {
+            thread.join();
+        }
     }
 
     private List<String> run(Path program, String name, Script script, String... flags) throws Exception {

@@ -1,13 +1,9 @@
 package dev.cairn.it.oracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Message;
 import dev.cairn.it.process.Programs;
-import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.AuthRoleGetResponse;
-import dev.cairn.proto.etcdserverpb.AuthStatusResponse;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +33,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(300)
 class MultiUserTest {
     private static final int CALLS = Integer.getInteger("cairn.calls", 1_500);
-    private static final int CALLS_WITH_FAULT = 2_000;
     private static final List<Long> FIXED_SEEDS = List.of(1L, 2L, 3L);
     private static final long TOKENS_SEED = 4L;
 
@@ -61,7 +56,7 @@ class MultiUserTest {
     @ParameterizedTest
     @MethodSource("seeds")
     void shouldTreatUsersAsEtcdDoes(long seed) {
-        run(Programs.ours(), seed, CALLS, UnaryOperator.identity(), "--auth-token=simple");
+        run(seed, "--auth-token=simple");
     }
 
     /** Signed tokens contain the auth revision at which they were issued. */
@@ -69,66 +64,28 @@ class MultiUserTest {
     void shouldTreatSignedTokensAsEtcdDoes() throws Exception {
         Path key = Files.write(
                 directory.resolve("secret"), "not very secret".repeat(4).getBytes(StandardCharsets.UTF_8));
-        run(
-                Programs.ours(),
-                Long.getLong("cairn.seed", TOKENS_SEED),
-                CALLS,
-                UnaryOperator.identity(),
-                "--auth-token=jwt,priv-key=" + key + ",sign-method=HS256,ttl=10m");
+        run(Long.getLong("cairn.seed", TOKENS_SEED), "--auth-token=jwt,priv-key=" + key + ",sign-method=HS256,ttl=10m");
     }
 
-    /**
-     * A modification of the responses of one of two real servers, and the text that the reported failure must contain.
-     */
-    record Fault(String report, UnaryOperator<Message> change) {
-        @Override
-        public String toString() {
-            return report;
-        }
-    }
-
-    static List<Fault> faults() {
-        return List.of(
-                new Fault(
-                        "authRevision",
-                        message -> message instanceof AuthStatusResponse status
-                                ? status.toBuilder()
-                                        .setAuthRevision(status.getAuthRevision() + 1)
-                                        .build()
-                                : message),
-                new Fault(
-                        "perm",
-                        message -> message instanceof AuthRoleGetResponse role && role.getPermCount() > 0
-                                ? role.toBuilder().removePerm(0).build()
-                                : message));
-    }
-
-    @ParameterizedTest
-    @MethodSource("faults")
-    void shouldReportAPlantedFault(Fault fault) {
-        assertThatThrownBy(() -> run(Programs.real("etcd"), 1, CALLS_WITH_FAULT, fault.change(), "--auth-token=simple"))
-                .isInstanceOf(AssertionError.class)
-                .hasMessageContaining("seed 1")
-                .hasMessageContaining("-Dcairn.seed=1")
-                .hasMessageFindingMatch(fault.report());
-    }
-
-    private void run(Path ours, long seed, int calls, UnaryOperator<Message> fault, String tokens) {
-        String replay = "./mvnw test -pl integration-tests -Dtest=MultiUserTest -Dcairn.seed=" + seed
-                + " -Dcairn.calls=" + calls;
-        Path real = Programs.real("etcd");
-        String[] flags = {"--bcrypt-cost=4", tokens};
-        try (ServerProcess left = ServerProcess.start(ours, directory.resolve("ours"), flags);
-                ServerProcess right = ServerProcess.start(real, directory.resolve("real"), flags);
-                MultiUserRun run = new MultiUserRun(seed, replay, left, right, fault)) {
+    /** Compares the responses of a program with those of etcd; returns the fields and errors that they contained. */
+    static FieldCensus compare(
+            Path ours, Path directory, long seed, int calls, UnaryOperator<Message> fault, String tokens) {
+        String replay = "-Dtest=MultiUserTest -Dcairn.seed=" + seed + " -Dcairn.calls=" + calls;
+        try (ServerPair servers = ServerPair.start(ours, directory, "--bcrypt-cost=4", tokens);
+                MultiUserRun run = new MultiUserRun(seed, replay, servers.ours(), servers.real(), fault)) {
             try {
                 run.run(calls);
             } catch (AssertionError e) {
-                throw new AssertionError(e.getMessage() + "\n" + left.logTail(), e.getCause());
+                throw new AssertionError(e.getMessage() + "\n" + servers.ours().logTail(), e.getCause());
             }
-            run.census().addTo(EXERCISED);
             assertThat(run.refused()).as("refused calls").isGreaterThan(calls / 20);
             assertThat(run.permitted()).as("permitted calls").isGreaterThan(calls / 4);
+            return run.census();
         }
+    }
+
+    private void run(long seed, String tokens) {
+        compare(Programs.ours(), directory, seed, CALLS, UnaryOperator.identity(), tokens)
+                .addTo(EXERCISED);
     }
 }
