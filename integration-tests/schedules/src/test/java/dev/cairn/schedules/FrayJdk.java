@@ -93,7 +93,7 @@ final class FrayJdk {
                 "-Dslf4j.internal.verbosity=error",
                 "-javaagent:" + jars("fray-instrumentation-agent"),
                 "-agentpath:" + home.resolve("libjvmti.so")));
-        if (secondsMax < START_SECONDS) {
+        if (schedulesMax > 0 || secondsMax < START_SECONDS) {
             command.add("-XX:TieredStopAtLevel=1");
         }
         command.addAll(List.of("-cp", directory + File.pathSeparator + CLASS_PATH, Explorer.class.getName()));

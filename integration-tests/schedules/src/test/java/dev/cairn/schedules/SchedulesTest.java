@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,11 +18,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Goal: no schedule of a scenario leaves work undone, and each scenario finds the races that are planted for it.
  *
- * <p>{@code -Dcairn.schedules.seconds} sets the time for each scenario, {@code -Dcairn.schedules.only=WATCH,STORE}
- * selects scenarios, and {@code -Dcairn.seed} repeats the schedule of a finding.
+ * <p>Each scenario runs a fixed number of schedules, or for {@code -Dcairn.schedules.seconds}. {@code
+ * -Dcairn.schedules.only=WATCH,STORE} selects scenarios, and {@code -Dcairn.seed} repeats the schedule of a finding.
  */
 class SchedulesTest {
-    private static final int SECONDS = Integer.getInteger("cairn.schedules.seconds", 4);
+    private static final int SCHEDULES = 100;
+    private static final int SECONDS = Integer.getInteger("cairn.schedules.seconds", 0);
     private static final String ONLY = System.getProperty("cairn.schedules.only", "");
     private static final int SEARCH_SECONDS_MAX = 300;
 
@@ -48,8 +50,8 @@ class SchedulesTest {
     @ParameterizedTest
     @MethodSource("scenarios")
     void shouldDoAllWorkInEverySchedule(Scenario scenario, @TempDir Path directory) throws Exception {
-        FrayJdk.Ending ending = Seed.isGiven()
-                ? jdk.explore(scenario, Seed.choose(), 1, SEARCH_SECONDS_MAX, directory)
+        FrayJdk.Ending ending = SECONDS == 0 || Seed.isGiven()
+                ? jdk.explore(scenario, Seed.choose(), Seed.isGiven() ? 1 : SCHEDULES, SEARCH_SECONDS_MAX, directory)
                 : jdk.explore(scenario, Seed.choose(), -1, SECONDS, directory);
         assertThat(ending.status())
                 .as("repeat with -Dcairn.schedules.only=%s -Dcairn.seed=SEED%n%s", scenario, ending.errors())
@@ -59,6 +61,8 @@ class SchedulesTest {
 
     @ParameterizedTest
     @MethodSource("races")
+    @Tag("long")
+    @Tag("harnesses")
     void shouldFindThePlantedRace(PlantedRace race, @TempDir Path directory) throws Exception {
         race.compileTo(directory);
         FrayJdk.Ending ending = jdk.explore(race.scenario, race.knownSeed, -1, SEARCH_SECONDS_MAX, directory);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,7 +23,7 @@ class SimulationTest {
     /** Seeds that have found bugs. */
     private static final long[] FOUND = {-1516479442953224924L, 31, 44, 226};
 
-    private static final int FIXED = 20;
+    private static final int FIXED = 50;
 
     @Test
     void shouldKeepAllPromisesUnderFaults() {
@@ -59,6 +60,8 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("simulation")
     void shouldKeepAllPromisesWithFreshSeeds() {
         if (Seed.isGiven()) {
             return;

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dcairn.soak.seconds=} sets the length; by default there are two rounds. {@code -Dcairn.seed=} repeats the
  * faults and the requests, as far as real processes are repeatable. After a failure, the members' files are kept.
  */
-@Tag("cluster")
+@Tag("long")
+@Tag("soak")
 @Timeout(value = 30, unit = TimeUnit.DAYS)
 class SoakTest {
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("cairn.soak.seconds", 0));
