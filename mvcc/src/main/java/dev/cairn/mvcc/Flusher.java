@@ -28,6 +28,9 @@ public interface Flusher {
     /** The last log index whose effects are durable. The store needs no log entries up to this index. */
     long durableIndex();
 
-    /** Changes with each step of a defragmentation or a long entry, for which {@link #doWork} may have to wait. */
-    long longWorkSteps();
+    /**
+     * Changes with each part of a long entry, and with each step of a defragmentation for which this thread waits. So a
+     * thread that is stuck elsewhere does not seem to advance.
+     */
+    long longWorkSteps(Thread thread);
 }

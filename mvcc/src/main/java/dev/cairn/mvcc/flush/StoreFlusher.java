@@ -94,7 +94,8 @@ public final class StoreFlusher implements Flusher {
     private volatile long durableIndex;
     private volatile boolean closing;
 
-    private final AtomicLong longWorkSteps = new AtomicLong();
+    private final AtomicLong partsFlushed = new AtomicLong();
+    private final AtomicLong defragmentationSteps = new AtomicLong();
 
     // Guarded by the lock.
 
@@ -229,7 +230,7 @@ public final class StoreFlusher implements Flusher {
         } catch (BackendException e) {
             throw state.fail(e);
         }
-        longWorkSteps.incrementAndGet();
+        partsFlushed.incrementAndGet();
         unfinished = true;
         unfinishedRevision = part.changes().lastMain();
         state.refreshSavedBytes();
@@ -352,7 +353,7 @@ public final class StoreFlusher implements Flusher {
         options.meter().onDefragmenting(true);
         try {
             LongConsumer throttle = new DiskThrottle(state::current, this::overlayFills)
-                    .andThen(stepNanos -> longWorkSteps.incrementAndGet());
+                    .andThen(stepNanos -> defragmentationSteps.incrementAndGet());
             if (options.compresses()) {
                 recompress(throttle);
             }
@@ -437,8 +438,8 @@ public final class StoreFlusher implements Flusher {
     }
 
     @Override
-    public long longWorkSteps() {
-        return longWorkSteps.get();
+    public long longWorkSteps(Thread thread) {
+        return partsFlushed.get() + (lock.hasQueuedThread(thread) ? defragmentationSteps.get() : 0);
     }
 
     private boolean compactLocked() {

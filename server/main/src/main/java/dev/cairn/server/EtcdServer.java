@@ -75,7 +75,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -241,9 +241,9 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     private Watchdog watchdog(EventLoops network, CairnMetrics metrics) {
-        LongSupplier storeSteps = core.stateMachine().store().flusher()::longWorkSteps;
+        ToLongFunction<Thread> storeSteps = core.stateMachine().store().flusher()::longWorkSteps;
         List<WatchedLoop> watched = new ArrayList<>(loops.watched(storeSteps));
-        watched.add(flushThread.watched().orWhenChanged(storeSteps));
+        watched.add(flushThread.watched(storeSteps));
         watched.add(houseThread.watched());
         network.byName().forEach((name, loop) -> watched.add(WatchedLoop.of(name, loop)));
         watched.forEach(loop -> metrics.loopStalled(loop.name(), false));

@@ -8,7 +8,7 @@ import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,11 +99,11 @@ public final class LoopThreads {
      *
      * @param storeSteps counts the steps of the store's long work, which the apply loop does or waits for
      */
-    public List<WatchedLoop> watched(LongSupplier storeSteps) {
+    public List<WatchedLoop> watched(ToLongFunction<Thread> storeSteps) {
         return List.of(
-                raft.watched().orWhenChanged(() -> isSeparated() ? 0 : storeSteps.getAsLong()),
+                raft.watched(thread -> isSeparated() ? 0 : storeSteps.applyAsLong(thread)),
                 log.watched(),
-                apply.watched().orWhenChanged(storeSteps));
+                apply.watched(storeSteps));
     }
 
     /** Stops the Raft loop first. The log and apply loops then finish the work that it has given them. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +74,18 @@ public final class DutyThread implements Runnable {
             advanced = false;
             wake();
             return result;
+        });
+    }
+
+    /**
+     * Like {@link #watched()}, for a thread that does long work or waits for it.
+     *
+     * @param steps counts the steps of the work that concerns a thread
+     */
+    public WatchedLoop watched(ToLongFunction<Thread> steps) {
+        return watched().orWhenChanged(() -> {
+            Thread running = thread;
+            return running == null ? 0 : steps.applyAsLong(running);
         });
     }
 

@@ -31,7 +31,7 @@ public record WatchedLoop(String name, BooleanSupplier advanced) {
     }
 
     /** This loop, which also advances whenever a counter changes: that of long work which it does or waits for. */
-    public WatchedLoop orWhenChanged(LongSupplier steps) {
+    WatchedLoop orWhenChanged(LongSupplier steps) {
         long[] seen = {steps.getAsLong()};
         return new WatchedLoop(name, () -> {
             long before = seen[0];
