@@ -33,8 +33,8 @@ final class HttpConnection {
     /** The result of a request. */
     sealed interface Result {
         /** A response was received. */
-        record Answer(int status, HttpHeaders headers, byte[] bytes) implements Result {
-            Answer(int status, String body) {
+        record Response(int status, HttpHeaders headers, byte[] bytes) implements Result {
+            Response(int status, String body) {
                 this(status, EmptyHttpHeaders.INSTANCE, body.getBytes(StandardCharsets.UTF_8));
             }
 
@@ -59,7 +59,7 @@ final class HttpConnection {
 
     private final EventLoop loop;
     private final PeerConnector connector;
-    private final int answerBytesMax;
+    private final int responseBytesMax;
 
     private @Nullable Channel channel;
     private @Nullable PeerUrl channelUrl;
@@ -68,11 +68,11 @@ final class HttpConnection {
     private boolean reused;
     private boolean closed;
 
-    /** @param answerBytesMax the maximum size of a response body; a longer one is a failure */
-    HttpConnection(EventLoop loop, PeerConnector connector, int answerBytesMax) {
+    /** @param responseBytesMax the maximum size of a response body; a longer one is a failure */
+    HttpConnection(EventLoop loop, PeerConnector connector, int responseBytesMax) {
         this.loop = loop;
         this.connector = connector;
-        this.answerBytesMax = answerBytesMax;
+        this.responseBytesMax = responseBytesMax;
     }
 
     /** The event loop on which all methods must be called. */
@@ -142,7 +142,7 @@ final class HttpConnection {
                 .connect(
                         loop,
                         current.url(),
-                        pipeline -> pipeline.addLast(new HttpObjectAggregator(answerBytesMax), new AnswerHandler()))
+                        pipeline -> pipeline.addLast(new HttpObjectAggregator(responseBytesMax), new ResponseHandler()))
                 .addListener(done -> {
                     if (!done.isSuccess()) {
                         if (exchange == current) {
@@ -221,7 +221,7 @@ final class HttpConnection {
         }
     }
 
-    private final class AnswerHandler extends SimpleChannelInboundHandler<FullHttpResponse> {
+    private final class ResponseHandler extends SimpleChannelInboundHandler<FullHttpResponse> {
         private @Nullable String failure;
 
         @Override
@@ -237,7 +237,7 @@ final class HttpConnection {
             if (!HttpUtil.isKeepAlive(response)) {
                 dropChannel();
             }
-            end(new Result.Answer(
+            end(new Result.Response(
                     response.status().code(), response.headers(), ByteBufUtil.getBytes(response.content())));
         }
 

@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  * closes before the response arrives, the request is sent once more on a new one, so a member may receive it twice.
  *
  * <p>Bounds: more than {@link #IN_FLIGHT_MAX} concurrent requests are refused, and a response of more than
- * {@link #ANSWER_BYTES_MAX} bytes is a failure.
+ * {@link #RESPONSE_BYTES_MAX} bytes is a failure.
  */
 public final class PeerClient implements AutoCloseable {
     static final int IN_FLIGHT_MAX = 256;
-    static final int ANSWER_BYTES_MAX = 64 << 20;
+    static final int RESPONSE_BYTES_MAX = 64 << 20;
 
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
 
@@ -69,9 +69,9 @@ public final class PeerClient implements AutoCloseable {
         this.connector = new PeerConnector(network, CONNECT_LIMIT, HANDSHAKE_LIMIT);
     }
 
-    /** Like {@link #ask}, for a GET request without headers and body. */
+    /** Like {@link #exchange}, for a GET request without headers and body. */
     public CompletableFuture<Reply> get(String url, String path, Duration limit) {
-        return ask("GET", url, path, Map.of(), new byte[0], limit);
+        return exchange("GET", url, path, Map.of(), new byte[0], limit);
     }
 
     /**
@@ -80,7 +80,7 @@ public final class PeerClient implements AutoCloseable {
      *
      * @param url a URL of the member, as accepted by {@link PeerUrl#parse}
      */
-    public CompletableFuture<Reply> ask(
+    public CompletableFuture<Reply> exchange(
             String method, String url, String path, Map<String, String> headers, byte[] body, Duration limit) {
         PeerUrl address;
         try {
@@ -116,7 +116,7 @@ public final class PeerClient implements AutoCloseable {
             // The host has stopped its event loops.
             reply.completeExceptionally(e);
         }
-        reply.whenComplete((answer, failure) -> {
+        reply.whenComplete((response, failure) -> {
             if (reply.isCancelled()) {
                 abort(connection, ended);
             }
@@ -139,12 +139,12 @@ public final class PeerClient implements AutoCloseable {
 
     private void finish(CompletableFuture<Reply> reply, HttpConnection.Result result) {
         Runnable completion = () -> {
-            if (result instanceof HttpConnection.Result.Answer answer) {
+            if (result instanceof HttpConnection.Result.Response response) {
                 Map<String, String> headers = new HashMap<>();
-                answer.headers()
+                response.headers()
                         .forEach(header ->
                                 headers.putIfAbsent(header.getKey().toLowerCase(Locale.ROOT), header.getValue()));
-                reply.complete(new Reply(answer.status(), headers, answer.bytes()));
+                reply.complete(new Reply(response.status(), headers, response.bytes()));
             } else {
                 reply.completeExceptionally(new IOException(((HttpConnection.Result.Failure) result).reason()));
             }
@@ -164,7 +164,7 @@ public final class PeerClient implements AutoCloseable {
         Deque<Idle> kept = idle.get(address);
         Idle last = kept == null ? null : kept.pollLast();
         HttpConnection connection = last == null
-                ? new HttpConnection(network.loops().next(), connector, ANSWER_BYTES_MAX)
+                ? new HttpConnection(network.loops().next(), connector, RESPONSE_BYTES_MAX)
                 : last.connection();
         busy.add(connection);
         return connection;

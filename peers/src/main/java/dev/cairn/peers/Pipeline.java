@@ -28,7 +28,7 @@ final class Pipeline {
     private static final int CONNECTIONS = 4;
     private static final String PATH = "/raft";
 
-    private static final int ANSWER_BYTES_MAX = 64 << 10;
+    private static final int RESPONSE_BYTES_MAX = 64 << 10;
 
     private final long peer;
     private final HttpHeaders headers = new DefaultHttpHeaders();
@@ -62,7 +62,7 @@ final class Pipeline {
         headers.set("Content-Type", "application/protobuf");
         PeerHeaders.introduce(headers, config);
         for (int i = 0; i < CONNECTIONS; i++) {
-            connections.add(new HttpConnection(loop, connector, ANSWER_BYTES_MAX));
+            connections.add(new HttpConnection(loop, connector, RESPONSE_BYTES_MAX));
         }
     }
 

@@ -8,12 +8,12 @@ final class PostOutcome {
 
     /** The reason why the message was not accepted; null if it was. */
     static @Nullable String failure(HttpConnection.Result result) {
-        if (result instanceof HttpConnection.Result.Answer answer) {
-            String text = answer.body().strip();
-            return switch (answer.status()) {
+        if (result instanceof HttpConnection.Result.Response response) {
+            String text = response.body().strip();
+            return switch (response.status()) {
                 case 204 -> null;
                 case 403, 412 -> text;
-                default -> "unexpected http status " + answer.status() + " (" + text + ")";
+                default -> "unexpected http status " + response.status() + " (" + text + ")";
             };
         }
         return ((HttpConnection.Result.Failure) result).reason();
@@ -21,8 +21,8 @@ final class PostOutcome {
 
     /** Whether the response says that the sender was removed from the cluster. Not all etcd releases report it here. */
     static boolean saysRemoved(HttpConnection.Result result) {
-        return result instanceof HttpConnection.Result.Answer answer
-                && answer.status() == 403
-                && answer.body().contains(InboundFilter.Delivery.FROM_REMOVED_MEMBER.text());
+        return result instanceof HttpConnection.Result.Response response
+                && response.status() == 403
+                && response.body().contains(InboundFilter.Delivery.FROM_REMOVED_MEMBER.text());
     }
 }

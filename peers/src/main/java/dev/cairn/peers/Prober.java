@@ -24,7 +24,7 @@ final class Prober {
     private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
 
     static final String PATH = "/raft/probing";
-    private static final int ANSWER_BYTES_MAX = 64 << 10;
+    private static final int RESPONSE_BYTES_MAX = 64 << 10;
     private static final Duration CLOCK_DIFFERENCE_WARNING = Duration.ofSeconds(1);
     private static final Pattern OK = Pattern.compile("\"OK\"\\s*:\\s*true");
     private static final Pattern NOW = Pattern.compile("\"Now\"\\s*:\\s*\"([^\"]{1,64})\"");
@@ -51,7 +51,7 @@ final class Prober {
         this.loop = loop;
         this.picker = picker;
         this.listener = listener;
-        this.connection = new HttpConnection(loop, connector, ANSWER_BYTES_MAX);
+        this.connection = new HttpConnection(loop, connector, RESPONSE_BYTES_MAX);
     }
 
     void start() {
@@ -101,13 +101,13 @@ final class Prober {
         if (result instanceof HttpConnection.Result.Failure failure) {
             return failure.reason();
         }
-        HttpConnection.Result.Answer answer = (HttpConnection.Result.Answer) result;
-        if (answer.status() != 200 || !OK.matcher(answer.body()).find()) {
-            return "got unexpected HTTP status code " + answer.status();
+        HttpConnection.Result.Response response = (HttpConnection.Result.Response) result;
+        if (response.status() != 200 || !OK.matcher(response.body()).find()) {
+            return "got unexpected HTTP status code " + response.status();
         }
         smoothedNanos = smoothedNanos == 0 ? nanos : (7 * smoothedNanos + nanos) / 8;
         listener.roundTrip(peer, smoothedNanos);
-        Matcher now = NOW.matcher(answer.body());
+        Matcher now = NOW.matcher(response.body());
         if (now.find()) {
             compareClocks(now.group(1));
         }

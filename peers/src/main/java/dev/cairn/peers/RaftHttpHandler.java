@@ -195,7 +195,8 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         registerRemote(PeerHeaders.memberId(headers.get(PeerHeaders.FROM)), headers);
         body = path.equals(PIPELINE)
                 ? new PipelineBody(ctx)
-                : new SnapshotReceiver(ctx, blocking, host, inboundFilter, listener, receiving, this::answerSnapshot);
+                : new SnapshotReceiver(
+                        ctx, blocking, host, inboundFilter, listener, receiving, this::respondToSnapshot);
     }
 
     private void registerRemote(long id, HttpHeaders headers) {
@@ -293,12 +294,12 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
 
     // Responses.
 
-    private void answerSnapshot(ChannelHandlerContext ctx, SnapshotReceiver.Result result) {
+    private void respondToSnapshot(ChannelHandlerContext ctx, SnapshotReceiver.Result result) {
         Body unread = body;
         if (result.status() == 204) {
-            answer(ctx, 204, "", null);
+            respond(ctx, 204, "", null);
         } else if (unread == null) {
-            answer(ctx, result.status(), result.text(), null);
+            respond(ctx, result.status(), result.text(), null);
         } else {
             body = new DiscardedBody(ctx, result.status(), result.text(), null);
         }
@@ -312,7 +313,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         body = new DiscardedBody(ctx, status, text + "\n", null);
     }
 
-    private void answer(ChannelHandlerContext ctx, int status, String text, @Nullable String contentType) {
+    private void respond(ChannelHandlerContext ctx, int status, String text, @Nullable String contentType) {
         ByteBuf content = Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
         FullHttpResponse response =
                 new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), content);
@@ -377,7 +378,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
 
         @Override
         public void end() {
-            answer(ctx, status, text, contentType);
+            respond(ctx, status, text, contentType);
         }
     }
 
@@ -410,20 +411,20 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
                 message = MessageFormat.readAll(all == null ? Unpooled.EMPTY_BUFFER : all);
             } catch (MalformedMessageException e) {
                 failed(Failures.text(e));
-                answer(ctx, 400, "error unmarshalling raft message\n", null);
+                respond(ctx, 400, "error unmarshalling raft message\n", null);
                 return;
             } finally {
                 bytes.release();
             }
             listener.received(message.from(), size);
             if (inboundFilter.deliver(message) == InboundFilter.Delivery.TAKEN) {
-                answer(ctx, 204, "", null);
+                respond(ctx, 204, "", null);
                 return;
             }
             // etcd has a specific text and status for a wrong sender or receiver, but these do not reach the other
             // member.
             keepAlive = false;
-            answer(ctx, 500, "error processing raft message\n", null);
+            respond(ctx, 500, "error processing raft message\n", null);
         }
 
         @Override

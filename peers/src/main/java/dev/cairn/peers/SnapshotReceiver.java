@@ -39,7 +39,7 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
     /** Receives the result. Called once, unless the connection is lost first. */
     @FunctionalInterface
     interface ResultHandler {
-        void answer(ChannelHandlerContext ctx, Result result);
+        void respond(ChannelHandlerContext ctx, Result result);
     }
 
     /** An operation on the sink that may block. */
@@ -262,7 +262,7 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
         boolean taken = delivery == InboundFilter.Delivery.TAKEN;
         sink = null;
         finish(taken);
-        resultHandler.answer(ctx, taken ? new Result(204, "") : notProcessed(delivery));
+        resultHandler.respond(ctx, taken ? new Result(204, "") : notProcessed(delivery));
     }
 
     private static Result notProcessed(InboundFilter.Delivery delivery) {
@@ -290,7 +290,7 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
 
     private void refuse(Result result) {
         finish(false);
-        resultHandler.answer(ctx, result);
+        resultHandler.respond(ctx, result);
     }
 
     private String sender() {

@@ -42,13 +42,13 @@ final class SnapshotSender {
 
     static final String PATH = "/raft/snapshot";
     private static final int CHUNK_BYTES = 256 << 10;
-    private static final int ANSWER_BYTES_MAX = 64 << 10;
+    private static final int RESPONSE_BYTES_MAX = 64 << 10;
 
     /** A transfer is aborted if the peer takes no chunk for this time. */
     private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
 
     /** The peer may have to sync gigabytes to its disk before it responds. */
-    private static final Duration ANSWER_LIMIT = Duration.ofMinutes(5);
+    private static final Duration RESPONSE_LIMIT = Duration.ofMinutes(5);
 
     private final long peer;
     private final PeerConfig config;
@@ -158,8 +158,8 @@ final class SnapshotSender {
                     .connect(
                             loop,
                             url,
-                            pipeline ->
-                                    pipeline.addLast(new HttpObjectAggregator(ANSWER_BYTES_MAX), new AnswerHandler()))
+                            pipeline -> pipeline.addLast(
+                                    new HttpObjectAggregator(RESPONSE_BYTES_MAX), new ResponseHandler()))
                     .addListener(done -> {
                         if (!done.isSuccess()) {
                             fail(Failures.text(done.cause()));
@@ -259,7 +259,7 @@ final class SnapshotSender {
             } else if (bytes > 0) {
                 write(to, Unpooled.wrappedBuffer(chunk, 0, bytes));
             } else {
-                limit(ANSWER_LIMIT, "no response");
+                limit(RESPONSE_LIMIT, "no response");
                 to.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
             }
         }
@@ -278,7 +278,7 @@ final class SnapshotSender {
             }
         }
 
-        void answered(HttpConnection.Result result) {
+        void responded(HttpConnection.Result result) {
             if (PostOutcome.saysRemoved(result)) {
                 host.removedFromCluster(peer);
             }
@@ -362,13 +362,13 @@ final class SnapshotSender {
             next();
         }
 
-        private final class AnswerHandler extends SimpleChannelInboundHandler<FullHttpResponse> {
+        private final class ResponseHandler extends SimpleChannelInboundHandler<FullHttpResponse> {
             private @Nullable String failure;
 
             @Override
             protected void channelRead0(ChannelHandlerContext ctx, FullHttpResponse response) {
                 if (!over) {
-                    answered(new HttpConnection.Result.Answer(
+                    responded(new HttpConnection.Result.Response(
                             response.status().code(), response.content().toString(StandardCharsets.UTF_8)));
                 }
             }

@@ -91,7 +91,7 @@ class PeerClientTest {
     void shouldSendConsecutiveRequestsOnOneConnection() throws Exception {
         String url = serve();
         for (int i = 0; i < 20; i++) {
-            PeerClient.Reply reply = client.ask(
+            PeerClient.Reply reply = client.exchange(
                             "POST",
                             url,
                             "/echo",
@@ -117,7 +117,7 @@ class PeerClientTest {
         server.start();
         opened.add(() -> server.stop(0));
         String url = "http://localhost:" + server.getAddress().getPort();
-        assertThat(client.ask("POST", url, "/echo", Map.of("X-Asked", "so"), new byte[0], LONG)
+        assertThat(client.exchange("POST", url, "/echo", Map.of("X-Asked", "so"), new byte[0], LONG)
                         .get()
                         .status())
                 .isEqualTo(202);

@@ -279,15 +279,15 @@ class PeerTransportTest {
     void shouldRecognizeAResponseThatReportsRemoval() {
         String removed = "{\"message\":\"cannot process message from removed member\"}";
 
-        assertThat(PostOutcome.saysRemoved(new HttpConnection.Result.Answer(403, removed)))
+        assertThat(PostOutcome.saysRemoved(new HttpConnection.Result.Response(403, removed)))
                 .isTrue();
-        assertThat(PostOutcome.saysRemoved(new HttpConnection.Result.Answer(403, "{}")))
+        assertThat(PostOutcome.saysRemoved(new HttpConnection.Result.Response(403, "{}")))
                 .isFalse();
         assertThat(PostOutcome.saysRemoved(new HttpConnection.Result.Failure("EOF")))
                 .isFalse();
-        assertThat(PostOutcome.failure(new HttpConnection.Result.Answer(204, "")))
+        assertThat(PostOutcome.failure(new HttpConnection.Result.Response(204, "")))
                 .isNull();
-        assertThat(PostOutcome.failure(new HttpConnection.Result.Answer(403, removed)))
+        assertThat(PostOutcome.failure(new HttpConnection.Result.Response(403, removed)))
                 .isEqualTo(removed);
     }
 

@@ -16,7 +16,7 @@ import java.util.List;
 
 /** Calls are recorded on several threads. Each gets its line and then its response, as with {@code --audit-sync}. */
 final class AuditScenario {
-    private static final CairnMetrics METRICS = new Metrics().own;
+    private static final CairnMetrics METRICS = new Metrics().cairn;
     private static final List<String> USERS = List.of("a", "b", "c");
 
     private final Schedule schedule;

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 final class CheckCommand implements Callable<Integer> {
     /** Further problems are only counted. */
-    private static final int SHOWN_MAX = 100;
+    private static final int PRINTED_MAX = 100;
 
     @CommandLine.Spec
     private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -42,36 +42,36 @@ final class CheckCommand implements Callable<Integer> {
             throw new CommandException("stat " + place + ": no such file or directory", CommandException.FAILURE);
         }
         PrintWriter out = spec.commandLine().getOut();
-        Shown shown = new Shown(out, spec.commandLine().getErr());
+        PrintedFindings findings = new PrintedFindings(out, spec.commandLine().getErr());
         if (Files.isDirectory(place)) {
             try (StoppedMember member =
                     StoppedMember.open(place, walDir, Main.of(spec).timeout())) {
-                MemberCheck.run(member, shown);
+                MemberCheck.run(member, findings);
             }
         } else {
-            DatabaseCheck.run(place, shown);
+            DatabaseCheck.run(place, findings);
         }
-        shown.close();
-        if (shown.problems > SHOWN_MAX) {
-            out.println("... and " + (shown.problems - SHOWN_MAX) + " more");
+        findings.close();
+        if (findings.problems > PRINTED_MAX) {
+            out.println("... and " + (findings.problems - PRINTED_MAX) + " more");
         }
-        out.println(shown.problems == 0 ? "sound" : "problems: " + shown.problems);
-        return shown.problems == 0 ? 0 : CommandException.FAILURE;
+        out.println(findings.problems == 0 ? "sound" : "problems: " + findings.problems);
+        return findings.problems == 0 ? 0 : CommandException.FAILURE;
     }
 
-    private static final class Shown implements Findings, AutoCloseable {
+    private static final class PrintedFindings implements Findings, AutoCloseable {
         private final PrintWriter out;
         private final ProgressLine progress;
         long problems;
 
-        Shown(PrintWriter out, PrintWriter err) {
+        PrintedFindings(PrintWriter out, PrintWriter err) {
             this.out = out;
             this.progress = new ProgressLine(err);
         }
 
         @Override
         public void problem(String what) {
-            if (++problems <= SHOWN_MAX) {
+            if (++problems <= PRINTED_MAX) {
                 progress.close();
                 out.println("PROBLEM " + what);
             }

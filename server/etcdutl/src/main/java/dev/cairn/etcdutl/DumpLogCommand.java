@@ -77,7 +77,7 @@ final class DumpLogCommand implements Callable<Integer> {
                 if (limit > 0 && count++ == limit) {
                     throw new LimitReached();
                 }
-                out.println(fields(entry).shown(output));
+                out.println(fields(entry).render(output));
             }
 
             @Override

@@ -108,7 +108,7 @@ final class DumpTableCommand implements Callable<Integer> {
                 if (isAfterLast(key)) {
                     return true;
                 }
-                if (!show(key, cursor.value())) {
+                if (!printRecord(key, cursor.value())) {
                     return false;
                 }
             }
@@ -130,7 +130,7 @@ final class DumpTableCommand implements Callable<Integer> {
 
     private boolean pairs(StoreImage.Bucket bucket) throws IOException {
         for (StoreImage.Pair pair : bucket.pairs()) {
-            if (!showIfWanted(pair)) {
+            if (!printIfWanted(pair)) {
                 return false;
             }
         }
@@ -141,7 +141,7 @@ final class DumpTableCommand implements Callable<Integer> {
         List<StoreImage.Pair> piece = new ArrayList<>();
         while (image.next(pair -> piece.add(new StoreImage.Pair(pair.key(), ByteBuffer.wrap(bytes(pair.value())))))) {
             for (StoreImage.Pair pair : piece) {
-                if (!showIfWanted(pair)) {
+                if (!printIfWanted(pair)) {
                     return false;
                 }
             }
@@ -153,11 +153,11 @@ final class DumpTableCommand implements Callable<Integer> {
         return true;
     }
 
-    private boolean showIfWanted(StoreImage.Pair pair) throws IOException {
+    private boolean printIfWanted(StoreImage.Pair pair) throws IOException {
         byte[] key = bytes(pair.key());
         byte[] start = first;
         boolean wanted = (start == null || Arrays.compareUnsigned(key, start) >= 0) && !isAfterLast(key);
-        return !wanted || show(key, bytes(pair.value()));
+        return !wanted || printRecord(key, bytes(pair.value()));
     }
 
     private static byte[] bytes(ByteBuffer from) {
@@ -175,14 +175,14 @@ final class DumpTableCommand implements Callable<Integer> {
     }
 
     /** Returns false when the limit is reached. */
-    private boolean show(byte[] key, byte[] value) throws IOException {
+    private boolean printRecord(byte[] key, byte[] value) throws IOException {
         if (limit > 0 && count == limit) {
             return false;
         }
         count++;
         PrintWriter out = spec.commandLine().getOut();
         out.println(TableRecord.fields(table, ByteString.copyFrom(key), ByteString.copyFrom(value))
-                .shown(output));
+                .render(output));
         return true;
     }
 }

@@ -43,7 +43,7 @@ final class Fields {
         return this;
     }
 
-    String shown(Output output) {
+    String render(Output output) {
         return output == Output.JSON ? json + "}" : String.join(" ", line);
     }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Compression {
     /** Compressing a message of this size occupies an event loop for about 20 ms. */
-    static final int ANSWER_BYTES_MAX = 1 << 20;
+    static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     private static final Metadata.Key<String> ENCODING =
             Metadata.Key.of("grpc-encoding", Metadata.ASCII_STRING_MARSHALLER);
@@ -60,15 +60,15 @@ final class Compression {
     }
 
     /** Returns the response compressed, or unchanged if it is empty, too long or exceeds the memory limit. */
-    InputStream compress(InputStream answer) throws IOException {
-        int length = answer.available();
-        if (length == 0 || length > ANSWER_BYTES_MAX || !reserve(length)) {
-            return answer;
+    InputStream compress(InputStream response) throws IOException {
+        int length = response.available();
+        if (length == 0 || length > RESPONSE_BYTES_MAX || !reserve(length)) {
+            return response;
         }
         ByteArrayOutputStream compressed = new ByteArrayOutputStream();
-        try (answer;
+        try (response;
                 OutputStream out = compressor.compress(compressed)) {
-            answer.transferTo(out);
+            response.transferTo(out);
         } catch (IOException | RuntimeException e) {
             roomBytes.addAndGet(length);
             throw e;

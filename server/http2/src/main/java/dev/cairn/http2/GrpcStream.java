@@ -118,7 +118,7 @@ final class GrpcStream extends ConnectionStream {
                     .setCause(failure)
                     .log();
         }
-        answer(null, null, status, new Metadata());
+        respond(null, null, status, new Metadata());
         if (failure instanceof Error error && !(failure instanceof AssertionError)) {
             throw error;
         }
@@ -231,7 +231,7 @@ final class GrpcStream extends ConnectionStream {
                 returnToWindow(before - after);
             }
         } catch (StatusRuntimeException e) {
-            answer(null, null, e.getStatus(), new Metadata());
+            respond(null, null, e.getStatus(), new Metadata());
         } finally {
             delivering = false;
         }
@@ -244,7 +244,7 @@ final class GrpcStream extends ConnectionStream {
         }
         endDelivered = true;
         if (messages.hasPartialMessage()) {
-            answer(null, null, Status.INTERNAL.withDescription("unexpected EOF"), new Metadata());
+            respond(null, null, Status.INTERNAL.withDescription("unexpected EOF"), new Metadata());
             return;
         }
         inContext(listener::onHalfClose);
@@ -286,7 +286,7 @@ final class GrpcStream extends ConnectionStream {
      * @param headers null if they were sent or there are none
      * @param message the single response; null if it was sent or there is none
      */
-    void answer(@Nullable Metadata headers, @Nullable InputStream message, Status status, Metadata last) {
+    void respond(@Nullable Metadata headers, @Nullable InputStream message, Status status, Metadata last) {
         if (closed || outcome != null) {
             if (message != null) {
                 StreamCall.discard(message);

@@ -11,10 +11,10 @@ public interface HttpRequestHandler {
     int bodyBytesMax();
 
     /**
-     * Whether the request is answered while its body arrives. If so, {@link #answer} is called at once, and receives
+     * Whether the request is answered while its body arrives. If so, {@link #respond} is called at once, and receives
      * the body through {@link Response#readBody}.
      */
-    default boolean answersEarly(Request head) {
+    default boolean respondsEarly(Request head) {
         return false;
     }
 
@@ -22,7 +22,7 @@ public interface HttpRequestHandler {
      * Called on the event loop of the connection, which it must not block. The response must be written on that loop,
      * during the call or later.
      */
-    void answer(Request request, Response response);
+    void respond(Request request, Response response);
 
     /**
      * A complete request.

@@ -55,9 +55,9 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
             return;
         }
         HttpRequestHandler.Request request = request(new byte[0]);
-        if (httpHandler.answersEarly(request)) {
+        if (httpHandler.respondsEarly(request)) {
             early = true;
-            httpHandler.answer(request, this);
+            httpHandler.respond(request, this);
         }
     }
 
@@ -142,7 +142,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         ByteBuf collected = body;
         byte[] bytes = collected == null ? new byte[0] : ByteBufUtil.getBytes(collected);
         dropBody();
-        httpHandler.answer(request(bytes), this);
+        httpHandler.respond(request(bytes), this);
     }
 
     private void dropBody() {

@@ -86,7 +86,7 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
     }
 
     @Override
-    public void sendMessage(A answer) {
+    public void sendMessage(A response) {
         if (!headersSent || closed) {
             throw new IllegalStateException("headers not sent, or call is closed");
         }
@@ -94,13 +94,13 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
             if (message != null) {
                 throw new IllegalStateException("too many responses");
             }
-            message = encoded(answer);
+            message = encoded(response);
             return;
         }
         if (cancelled) {
             return;
         }
-        InputStream bytes = encoded(answer);
+        InputStream bytes = encoded(response);
         waiting.addAndGet(MessageReader.PREFIX_BYTES + length(bytes));
         stream.onLoop(() -> stream.sendMessage(bytes));
     }
@@ -112,25 +112,25 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
         }
         closed = true;
         Metadata first = headers;
-        InputStream answer = message;
-        if (answer != null && !status.isOk()) {
-            discard(answer);
-            answer = null;
+        InputStream response = message;
+        if (response != null && !status.isOk()) {
+            discard(response);
+            response = null;
         }
-        if (answer == null && status.isOk() && singleResponse) {
+        if (response == null && status.isOk() && singleResponse) {
             Status missing = Status.INTERNAL.withDescription("Completed without a response");
-            stream.onLoop(() -> stream.answer(null, null, missing, new Metadata()));
+            stream.onLoop(() -> stream.respond(null, null, missing, new Metadata()));
             return;
         }
-        if (answer != null) {
-            waiting.addAndGet(MessageReader.PREFIX_BYTES + length(answer));
+        if (response != null) {
+            waiting.addAndGet(MessageReader.PREFIX_BYTES + length(response));
         }
-        InputStream last = answer;
-        stream.onLoop(() -> stream.answer(first, last, status, trailers));
+        InputStream last = response;
+        stream.onLoop(() -> stream.respond(first, last, status, trailers));
     }
 
-    private InputStream encoded(A answer) {
-        InputStream bytes = sized(method.streamResponse(answer));
+    private InputStream encoded(A response) {
+        InputStream bytes = sized(method.streamResponse(response));
         try {
             return compression == null ? bytes : compression.compress(bytes);
         } catch (IOException e) {

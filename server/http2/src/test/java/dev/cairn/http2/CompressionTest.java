@@ -60,10 +60,10 @@ class CompressionTest {
 
     @Test
     void shouldCompressWithinTheMemoryLimit() throws IOException {
-        AtomicLong room = new AtomicLong(Compression.ANSWER_BYTES_MAX + 10);
+        AtomicLong room = new AtomicLong(Compression.RESPONSE_BYTES_MAX + 10);
         Compression compression = gzip(room);
 
-        InputStream compressed = compression.compress(new Answer(Compression.ANSWER_BYTES_MAX));
+        InputStream compressed = compression.compress(new Answer(Compression.RESPONSE_BYTES_MAX));
         assertThat(Compression.flag(compressed)).isEqualTo(1);
         assertThat(compressed.available()).isLessThan(2000);
         assertThat(room).hasValue(10);
@@ -73,12 +73,12 @@ class CompressionTest {
         assertThat(Compression.flag(noRoom)).isZero();
         assertThat(room).hasValue(10);
 
-        assertThat(new GZIPInputStream(compressed).readAllBytes()).hasSize(Compression.ANSWER_BYTES_MAX);
+        assertThat(new GZIPInputStream(compressed).readAllBytes()).hasSize(Compression.RESPONSE_BYTES_MAX);
         compressed.close();
         compressed.close();
-        assertThat(room).hasValue(Compression.ANSWER_BYTES_MAX + 10);
+        assertThat(room).hasValue(Compression.RESPONSE_BYTES_MAX + 10);
 
-        InputStream tooLong = new Answer(Compression.ANSWER_BYTES_MAX + 1);
+        InputStream tooLong = new Answer(Compression.RESPONSE_BYTES_MAX + 1);
         assertThat(compression.compress(tooLong)).isSameAs(tooLong);
         InputStream empty = new Answer(0);
         assertThat(compression.compress(empty)).isSameAs(empty);

@@ -39,12 +39,12 @@ class HttpRequestHandlerTest {
         }
 
         @Override
-        public boolean answersEarly(Request head) {
+        public boolean respondsEarly(Request head) {
             return head.target().equals("/talk");
         }
 
         @Override
-        public void answer(Request request, Response response) {
+        public void respond(Request request, Response response) {
             response.whenLost(lost::incrementAndGet);
             if (response.isBodyToCome()) {
                 response.begin(200, Map.of());

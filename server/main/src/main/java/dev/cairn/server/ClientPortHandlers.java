@@ -10,18 +10,18 @@ import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.config.ConsoleMode;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.console.ConsolePages;
+import dev.cairn.server.console.ConsoleHandler;
 import dev.cairn.server.gateway.Gateway;
-import dev.cairn.server.http.HealthPages;
+import dev.cairn.server.http.HealthHandlers;
 import dev.cairn.server.http.HealthSource;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
-import dev.cairn.server.http.Pages;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
+import dev.cairn.server.http.StatusHandlers;
 import dev.cairn.server.metrics.GrpcMetrics;
 import dev.cairn.server.metrics.Metrics;
 import dev.cairn.server.net.ClientPort;
-import dev.cairn.server.profile.ProfilePages;
+import dev.cairn.server.profile.ProfileHandlers;
 import dev.cairn.server.thread.Watchdog;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.HealthStatusManager;
@@ -67,18 +67,18 @@ final class ClientPortHandlers {
         services.replaceAll(server.tracing()::traced);
         GrpcMetrics calls = metrics.grpc(services, config.extensiveMetrics());
         Router pages = pages(Router.guarded(config.corsOrigins(), config.hostWhitelist()));
-        Pages.addVersion(pages, () -> PeerPortHandlers.versions(server.cluster()));
-        Pages.addVariables(pages, new DebugVariables(server.raft(), commandLine())::read);
+        StatusHandlers.addVersion(pages, () -> PeerPortHandlers.versions(server.cluster()));
+        StatusHandlers.addVariables(pages, new DebugVariables(server.raft(), commandLine())::read);
         if (config.servesProfiles()) {
-            new ProfilePages(server.profiler(), commandLine()).addTo(pages);
+            new ProfileHandlers(server.profiler(), commandLine()).addTo(pages);
         }
         if (config.enableGrpcGateway()) {
             addGateway(pages, services, calls);
         }
         if (config.console() != ConsoleMode.OFF) {
             pages.under(
-                    ConsolePages.PREFIX,
-                    new ConsolePages(config, new Gateway(services, calls, ClientPort.messageBytesMax(config), true)));
+                    ConsoleHandler.PREFIX,
+                    new ConsoleHandler(config, new Gateway(services, calls, ClientPort.messageBytesMax(config), true)));
         }
         V2Api v2 = server.v2Api();
         if (v2 != null) {
@@ -93,7 +93,7 @@ final class ClientPortHandlers {
         if (config.clientCertAuth()) {
             router.refuse(request ->
                     request.path().startsWith(Gateway.PREFIX) && server.authEnabled() && namesUser(request.connection())
-                            ? HttpAnswer.plain(400, COMMON_NAME_REFUSED)
+                            ? HttpResponse.plain(400, COMMON_NAME_REFUSED)
                             : null);
         }
     }
@@ -115,15 +115,15 @@ final class ClientPortHandlers {
 
     /** The pages that the metrics URLs serve too. */
     private Router pages(Router router) {
-        Pages.addMetrics(router, () -> metrics.scrape(server.profiler()));
-        new HealthPages(new Health(), healthMeter).addTo(router);
+        StatusHandlers.addMetrics(router, () -> metrics.scrape(server.profiler()));
+        new HealthHandlers(new Health(), healthMeter).addTo(router);
         return router;
     }
 
     private final class Health implements HealthSource {
         @Override
         public Set<Alarm> alarms() {
-            return HealthPages.alarms(
+            return HealthHandlers.alarms(
                     server.alarms().isActive(AlarmType.NOSPACE), server.alarms().isActive(AlarmType.CORRUPT));
         }
 

@@ -1,11 +1,11 @@
 package dev.cairn.server;
 
+import dev.cairn.files.ProcessLimits;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.membership.RaftGroup;
-import dev.cairn.server.metrics.Metrics;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
@@ -32,7 +32,7 @@ final class DebugVariables {
     CompletionStage<Map<String, String>> read() {
         Map<String, String> variables = new TreeMap<>();
         variables.put("cmdline", new JsonWriter().strings(commandLine).toString());
-        variables.put("file_descriptor_limit", String.format("%.0f", Metrics.openFilesMax()));
+        variables.put("file_descriptor_limit", String.format("%.0f", ProcessLimits.openFiles()));
         variables.put("memstats", memory());
         CompletableFuture<Map<String, String>> read = new CompletableFuture<>();
         raft.status(Completion.of(

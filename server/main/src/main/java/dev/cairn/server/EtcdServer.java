@@ -189,8 +189,8 @@ public final class EtcdServer implements AutoCloseable {
         v2Api = config.enableV2() ? v2Api(config, metrics, tracing) : null;
         scheduledBackups = scheduledBackups(metrics, random);
 
-        watchdog = watchdog(network, metrics.own);
-        register(new QueueMetrics(metrics.own), network);
+        watchdog = watchdog(network, metrics.cairn);
+        register(new QueueMetrics(metrics.cairn), network);
 
         try {
             start();
@@ -204,7 +204,7 @@ public final class EtcdServer implements AutoCloseable {
     private static AuditLog openAudit(ServerConfig config, Metrics metrics, ThreadOwner threads, Bootstrap.Result boot)
             throws StartException {
         try {
-            return new AuditLog(config.audit(), metrics.own, threads.newPool("etcd-audit", 1));
+            return new AuditLog(config.audit(), metrics.cairn, threads.newPool("etcd-audit", 1));
         } catch (IOException e) {
             closeFiles(boot);
             throw new StartException("cannot open --audit-log: " + FileFailures.text(e), e);

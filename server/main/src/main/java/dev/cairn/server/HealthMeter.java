@@ -1,10 +1,10 @@
 package dev.cairn.server;
 
-import dev.cairn.server.http.HealthPages;
+import dev.cairn.server.http.HealthHandlers;
 import dev.cairn.server.metrics.Metrics;
 
 /** Counts health checks and their reads. Thread-safe. */
-record HealthMeter(Metrics metrics) implements HealthPages.HealthCounter {
+record HealthMeter(Metrics metrics) implements HealthHandlers.HealthCounter {
     @Override
     public void health(boolean healthy) {
         (healthy ? metrics.server.healthSuccess : metrics.server.healthFailures).increment();

@@ -3,8 +3,8 @@ package dev.cairn.server;
 import dev.cairn.server.api.EtcdVersion;
 import dev.cairn.server.corruption.LocalHashes;
 import dev.cairn.server.http.HttpHandler;
-import dev.cairn.server.http.Pages;
 import dev.cairn.server.http.Router;
+import dev.cairn.server.http.StatusHandlers;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.peer.LeaseForwarding;
 import dev.cairn.server.peer.PeerHandlers;
@@ -30,10 +30,11 @@ final class PeerPortHandlers {
     }
 
     /** The versions that both ports report. */
-    static Pages.Versions versions(Cluster cluster) {
+    static StatusHandlers.Versions versions(Cluster cluster) {
         String version = cluster.view().version();
         return version == null
-                ? new Pages.Versions(EtcdVersion.SERVER, "not_decided", "unknown")
-                : new Pages.Versions(EtcdVersion.SERVER, version, cluster.view().storageVersion());
+                ? new StatusHandlers.Versions(EtcdVersion.SERVER, "not_decided", "unknown")
+                : new StatusHandlers.Versions(
+                        EtcdVersion.SERVER, version, cluster.view().storageVersion());
     }
 }

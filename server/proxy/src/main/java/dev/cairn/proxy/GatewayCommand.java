@@ -54,15 +54,15 @@ public final class GatewayCommand implements Subcommand {
 
     @Override
     public int run(List<String> arguments) throws InterruptedException {
-        StartCommand.Asked asked = COMMAND.read(arguments);
-        if (asked instanceof StartCommand.Asked.Exit exit) {
-            return Ending.print(exit);
+        StartCommand.Parsed command = COMMAND.read(arguments);
+        if (command instanceof StartCommand.Parsed.Exit exit) {
+            return CommandExit.print(exit);
         }
-        FlagValues values = ((StartCommand.Asked.Start) asked).values();
+        FlagValues values = ((StartCommand.Parsed.Start) command).values();
         try {
             Logs.open(LogSettings.DEFAULT);
         } catch (IOException e) {
-            return Ending.failed(String.valueOf(e.getMessage()));
+            return CommandExit.failed(String.valueOf(e.getMessage()));
         }
         Logger log = LoggerFactory.getLogger(GatewayCommand.class);
         log.atInfo()
@@ -79,7 +79,7 @@ public final class GatewayCommand implements Subcommand {
         try {
             backends = discovered(values);
         } catch (UnknownNameException e) {
-            return Ending.failed(String.valueOf(e.getMessage()));
+            return CommandExit.failed(String.valueOf(e.getMessage()));
         }
         if (backends.isEmpty()) {
             backends = new ArrayList<>();
@@ -87,33 +87,33 @@ public final class GatewayCommand implements Subcommand {
                 String place = HostPort.withoutScheme(endpoint);
                 HostPort parsed = HostPort.parse(place);
                 if (parsed == null) {
-                    return Ending.withOutput("error parsing endpoint \"" + place + '"');
+                    return CommandExit.withOutput("error parsing endpoint \"" + place + '"');
                 }
                 backends.add(new Backend(parsed.host(), parsed.number(), 0, 0));
             }
         }
         String listen = values.text("listen-addr");
-        HostPort own = HostPort.parse(listen);
-        if (own == null) {
-            return Ending.withOutput("failed to validate listen address: " + listen + "\n");
+        HostPort listenAddress = HostPort.parse(listen);
+        if (listenAddress == null) {
+            return CommandExit.withOutput("failed to validate listen address: " + listen + "\n");
         }
         Set<InetAddress> ownAddresses;
         try {
-            ownAddresses = addresses(own.host());
+            ownAddresses = addresses(listenAddress.host());
         } catch (UnknownNameException e) {
-            return Ending.withOutput("failed to resolve listen host: " + own.host() + "\n");
+            return CommandExit.withOutput("failed to resolve listen host: " + listenAddress.host() + "\n");
         }
         for (Backend backend : backends) {
             Set<InetAddress> at;
             try {
                 at = addresses(backend.host());
             } catch (UnknownNameException e) {
-                return Ending.withOutput("failed to resolve endpoint host: " + backend.host() + "\n");
+                return CommandExit.withOutput("failed to resolve endpoint host: " + backend.host() + "\n");
             }
-            if (Integer.toString(backend.port()).equals(own.port())) {
+            if (Integer.toString(backend.port()).equals(listenAddress.port())) {
                 for (InetAddress address : at) {
                     if (ownAddresses.contains(address)) {
-                        return Ending.withOutput("SRV or endpoint (" + backend.host() + ":" + backend.port() + "->"
+                        return CommandExit.withOutput("SRV or endpoint (" + backend.host() + ":" + backend.port() + "->"
                                 + address.getHostAddress() + ":" + backend.port()
                                 + ") should not resolve to the gateway listen addr (" + listen + ")\n");
                     }
@@ -121,9 +121,9 @@ public final class GatewayCommand implements Subcommand {
             }
         }
         if (backends.isEmpty()) {
-            return Ending.withOutput("no endpoints found\n");
+            return CommandExit.withOutput("no endpoints found\n");
         }
-        return serve(new InetSocketAddress(ownAddresses.iterator().next(), own.number()), backends, values);
+        return serve(new InetSocketAddress(ownAddresses.iterator().next(), listenAddress.number()), backends, values);
     }
 
     private int serve(InetSocketAddress address, List<Backend> backends, FlagValues values)
@@ -133,7 +133,7 @@ public final class GatewayCommand implements Subcommand {
         try {
             proxy.bind(address);
         } catch (IOException e) {
-            return Ending.failed(e.getMessage() + "\n");
+            return CommandExit.failed(e.getMessage() + "\n");
         }
         ServiceManager.announceReady(LoggerFactory.getLogger(GatewayCommand.class));
         proxy.awaitEnd();

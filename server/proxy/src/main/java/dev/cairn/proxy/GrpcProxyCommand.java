@@ -17,7 +17,7 @@ import dev.cairn.server.http.Router;
 import dev.cairn.server.logging.Logs;
 import dev.cairn.server.net.ClientPort;
 import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.profile.ProfilePages;
+import dev.cairn.server.profile.ProfileHandlers;
 import dev.cairn.server.systemd.ServiceManager;
 import dev.cairn.server.tls.TlsException;
 import dev.cairn.server.tls.UpstreamTls;
@@ -169,21 +169,21 @@ public final class GrpcProxyCommand implements Subcommand {
 
     @Override
     public int run(List<String> arguments) throws InterruptedException {
-        StartCommand.Asked asked = COMMAND.read(arguments);
-        if (asked instanceof StartCommand.Asked.Exit exit) {
-            return Ending.print(exit);
+        StartCommand.Parsed command = COMMAND.read(arguments);
+        if (command instanceof StartCommand.Parsed.Exit exit) {
+            return CommandExit.print(exit);
         }
-        FlagValues values = ((StartCommand.Asked.Start) asked).values();
+        FlagValues values = ((StartCommand.Parsed.Start) command).values();
         String refusal = refusal(values);
         if (refusal != null) {
-            return Ending.failed(refusal + "\n");
+            return CommandExit.failed(refusal + "\n");
         }
         try {
             Logs.open(new LogSettings(
                     values.bool("debug") ? "debug" : "info", "json", List.of("stderr"), Optional.empty()));
             return serve(values, LoggerFactory.getLogger(GrpcProxyCommand.class));
         } catch (ConfigException | UnknownNameException | IOException e) {
-            return Ending.failed(e.getMessage() + "\n");
+            return CommandExit.failed(e.getMessage() + "\n");
         }
     }
 
@@ -261,7 +261,7 @@ public final class GrpcProxyCommand implements Subcommand {
         if (!values.bool("enable-pprof")) {
             return;
         }
-        new ProfilePages(
+        new ProfileHandlers(
                         ThreadPools.create("etcd-profile", 1, PROFILES_WAITING_MAX),
                         ProcessHandle.current().info().commandLine().stream().toList())
                 .addTo(pages);
@@ -298,7 +298,7 @@ public final class GrpcProxyCommand implements Subcommand {
                 values.bool("permit-without-stream"));
         return new GrpcProxy.Settings(
                 members,
-                own(values),
+                selfConnection(values),
                 values.text("advertise-client-url"),
                 values.text("resolver-prefix"),
                 values.number("resolver-ttl"),
@@ -323,7 +323,7 @@ public final class GrpcProxyCommand implements Subcommand {
     }
 
     /** How the proxy connects to itself for health checks: with its own certificate, if it has one. */
-    private static Upstream.@Nullable Settings own(FlagValues values) throws TlsException {
+    private static Upstream.@Nullable Settings selfConnection(FlagValues values) throws TlsException {
         String advertised = values.text("advertise-client-url");
         if (advertised.isEmpty()) {
             return null;

@@ -63,9 +63,9 @@ record PortSettings(FlagValues values, Names names) {
                     flags.add("--" + name + "=" + values.text(name));
                 }
             } else {
-                SelfSignedCertificate own = ownCertificate(address);
-                flags.add("--cert-file=" + own.certificateFile());
-                flags.add("--key-file=" + own.keyFile());
+                SelfSignedCertificate certificate = selfSigned(address);
+                flags.add("--cert-file=" + certificate.certificateFile());
+                flags.add("--key-file=" + certificate.keyFile());
             }
             flags.add("--cipher-suites=" + String.join(",", values.texts("listen-cipher-suites")));
             flags.add("--tls-min-version=" + values.text("tls-min-version"));
@@ -79,12 +79,13 @@ record PortSettings(FlagValues values, Names names) {
         throw new ConfigException(reason((Outcome.Exit) outcome));
     }
 
-    private SelfSignedCertificate ownCertificate(String address) throws TlsException {
-        SelfSignedCertificate own = new SelfSignedCertificate(Path.of(values.text("data-dir"), "fixtures", "proxy"));
+    private SelfSignedCertificate selfSigned(String address) throws TlsException {
+        SelfSignedCertificate certificate =
+                new SelfSignedCertificate(Path.of(values.text("data-dir"), "fixtures", "proxy"));
         HostPort place = HostPort.parse(address);
-        own.makeIfMissing(
+        certificate.makeIfMissing(
                 place == null ? List.of() : List.of(place.host()), values.number("self-signed-cert-validity"));
-        return own;
+        return certificate;
     }
 
     private static String reason(Outcome.Exit exit) {

@@ -81,7 +81,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
             @Override
             public void onResponse(WatchResponse response) {
                 if (response.getCompactRevision() != 0 || response.getCanceled()) {
-                    answer(response.getCompactRevision() + 1);
+                    respond(response.getCompactRevision() + 1);
                 } else {
                     watch[0].next();
                 }
@@ -89,10 +89,10 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
 
             @Override
             public void onClosed() {
-                answer(from + 1);
+                respond(from + 1);
             }
 
-            private void answer(long first) {
+            private void respond(long first) {
                 watch[0].cancel();
                 String cause = String.format(java.util.Locale.ROOT, CLEARED, first, from);
                 reply.complete(KeysApi.refused(new V2Error(ErrorCode.EVENT_INDEX_CLEARED, cause, startRevision)));
@@ -189,7 +189,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         }
         List<Event> next = revisions.poll();
         if (next != null) {
-            tell(next);
+            deliverEvents(next);
         } else if (closed) {
             end();
         } else if (!requested) {
@@ -198,7 +198,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         }
     }
 
-    private void tell(List<Event> events) {
+    private void deliverEvents(List<Event> events) {
         Map<ByteString, Event> changes = new LinkedHashMap<>();
         for (Event event : events) {
             String key = Layout.pathOfKey(event.getKv().getKey());

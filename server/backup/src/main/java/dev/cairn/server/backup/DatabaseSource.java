@@ -24,7 +24,7 @@ final class DatabaseSource implements AutoCloseable {
     private final StoreImage image;
     private final List<StoreImage.Bucket> buckets;
     private final BoltPlan plan = new BoltPlan(BoltFormat.DEFAULT_PAGE_BYTES);
-    private final Made made = new Made();
+    private final PendingBytes pending = new PendingBytes();
     private int bucket;
     private boolean insideRevisions;
     private boolean planned;
@@ -61,7 +61,7 @@ final class DatabaseSource implements AutoCloseable {
     }
 
     /** The bytes that have been written but not yet taken. */
-    private static final class Made implements WritableByteChannel {
+    private static final class PendingBytes implements WritableByteChannel {
         private ByteBuffer bytes = ByteBuffer.allocate(1 << 20);
 
         private int taken;
@@ -150,11 +150,11 @@ final class DatabaseSource implements AutoCloseable {
 
     /** Fills the buffer with the next bytes. The buffer is not filled completely only at the end of the file. */
     void fill(ByteBuffer to) {
-        while (to.hasRemaining() && (made.size() > 0 || !finished)) {
-            if (made.size() == 0) {
+        while (to.hasRemaining() && (pending.size() > 0 || !finished)) {
+            if (pending.size() == 0) {
                 write();
             }
-            made.take(to);
+            pending.take(to);
         }
     }
 
@@ -162,7 +162,7 @@ final class DatabaseSource implements AutoCloseable {
         try {
             BoltWriter open = writer;
             if (open == null) {
-                open = new BoltWriter(made, plan);
+                open = new BoltWriter(pending, plan);
                 writer = open;
             }
             BoltWriter out = open;

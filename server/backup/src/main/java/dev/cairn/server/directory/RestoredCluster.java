@@ -38,11 +38,11 @@ public record RestoredCluster(MemberIdentity identity, List<Member> members) {
             told.add(EtcdUrl.parse(url));
         }
         Map<String, List<EtcdUrl>> named = InitialCluster.parse(initialCluster);
-        List<EtcdUrl> own = named.get(name);
-        if (own == null) {
+        List<EtcdUrl> peerUrls = named.get(name);
+        if (peerUrls == null) {
             throw new StartException("couldn't find local name \"" + name + "\" in the initial cluster configuration");
         }
-        Optional<String> error = AdvertisedUrls.error(name, own, told, new PeerUrlComparison(names));
+        Optional<String> error = AdvertisedUrls.error(name, peerUrls, told, new PeerUrlComparison(names));
         if (error.isPresent()) {
             throw new StartException(error.get());
         }

@@ -46,7 +46,7 @@ final class DatabaseImport {
     private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** How many revisions to import between two checks of the clock. */
-    private static final int REVISIONS_BETWEEN_LOOKS = 8192;
+    private static final int REVISIONS_BETWEEN_CHECKS = 8192;
 
     private static final String KEY_BUCKET = "key";
     private static final String META_BUCKET = "meta";
@@ -145,8 +145,8 @@ final class DatabaseImport {
         each(file.root().bucket(KEY_BUCKET), (key, value) -> {
             reserve.take(value.length);
             loader.revision(key, value);
-            if (loader.revisions() % REVISIONS_BETWEEN_LOOKS == 0) {
-                showProgress();
+            if (loader.revisions() % REVISIONS_BETWEEN_CHECKS == 0) {
+                logProgress();
             }
         });
         AppliedState applied = loader.finish();
@@ -224,7 +224,7 @@ final class DatabaseImport {
         }
     }
 
-    private void showProgress() {
+    private void logProgress() {
         long now = System.nanoTime();
         if (now - nextProgressNanos >= 0) {
             nextProgressNanos = now + PROGRESS_NANOS;

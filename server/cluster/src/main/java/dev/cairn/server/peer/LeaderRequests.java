@@ -39,7 +39,7 @@ final class LeaderRequests {
     CompletableFuture<PeerClient.Reply> post(
             long leader, String url, String path, Map<String, String> headers, byte[] body, long deadlineNanos) {
         Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
-        CompletableFuture<PeerClient.Reply> reply = client.ask("POST", url, path, headers, body, left);
+        CompletableFuture<PeerClient.Reply> reply = client.exchange("POST", url, path, headers, body, left);
         cancelWhenReplaced(leader, reply);
         return reply;
     }

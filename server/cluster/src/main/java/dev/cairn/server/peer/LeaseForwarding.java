@@ -21,8 +21,8 @@ import dev.cairn.proto.leasepb.LeaseInternalResponse;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.ReadGate;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import java.time.Duration;
 import java.util.List;
@@ -64,10 +64,10 @@ public final class LeaseForwarding {
     }
 
     private interface Page {
-        CompletionStage<HttpAnswer> answer(byte[] body) throws InvalidProtocolBufferException;
+        CompletionStage<HttpResponse> answer(byte[] body) throws InvalidProtocolBufferException;
     }
 
-    private static CompletionStage<HttpAnswer> handlePost(HttpRequest request, Page page) {
+    private static CompletionStage<HttpResponse> handlePost(HttpRequest request, Page page) {
         if (!request.method().equals("POST")) {
             return error(405, "Method Not Allowed");
         }
@@ -81,7 +81,7 @@ public final class LeaseForwarding {
         }
     }
 
-    private CompletionStage<HttpAnswer> renew(byte[] body) throws InvalidProtocolBufferException {
+    private CompletionStage<HttpResponse> renew(byte[] body) throws InvalidProtocolBufferException {
         long lease = LeaseKeepAliveRequest.parseFrom(body).getID();
         return caughtUp().thenCompose(caughtUp -> {
             FailPoint.BEFORE_SERVE_HTTP_LEASE_RENEW.hit();
@@ -89,7 +89,7 @@ public final class LeaseForwarding {
         });
     }
 
-    private CompletionStage<HttpAnswer> renew(long lease) {
+    private CompletionStage<HttpResponse> renew(long lease) {
         Renewal renewal = lessor.renew(lease, System.nanoTime());
         return switch (renewal.state()) {
             case RENEWED ->
@@ -120,12 +120,12 @@ public final class LeaseForwarding {
         return erased;
     }
 
-    private CompletionStage<HttpAnswer> timeToLive(byte[] body) throws InvalidProtocolBufferException {
+    private CompletionStage<HttpResponse> timeToLive(byte[] body) throws InvalidProtocolBufferException {
         LeaseTimeToLiveRequest request = LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
         return caughtUp().thenCompose(caughtUp -> caughtUp ? timeToLive(request) : late());
     }
 
-    private CompletionStage<HttpAnswer> timeToLive(LeaseTimeToLiveRequest request) {
+    private CompletionStage<HttpResponse> timeToLive(LeaseTimeToLiveRequest request) {
         FailPoint.BEFORE_LOOKUP_WHEN_FORWARD_LEASE_TIME_TO_LIVE.hit();
         TimeToLive left;
         try {
@@ -167,23 +167,23 @@ public final class LeaseForwarding {
         return caughtUp.completeOnTimeout(false, APPLY_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    private static CompletionStage<HttpAnswer> late() {
+    private static CompletionStage<HttpResponse> late() {
         return error(408, "waiting for node to catch up its applied index has timed out");
     }
 
-    private static CompletionStage<HttpAnswer> notFound() {
+    private static CompletionStage<HttpResponse> notFound() {
         return error(404, "lease not found");
     }
 
-    private static CompletionStage<HttpAnswer> notPrimary(int status) {
+    private static CompletionStage<HttpResponse> notPrimary(int status) {
         return error(status, "not a primary lessor");
     }
 
-    private static CompletionStage<HttpAnswer> error(int status, String text) {
-        return PeerHandlers.now(HttpAnswer.plain(status, text + "\n"));
+    private static CompletionStage<HttpResponse> error(int status, String text) {
+        return PeerHandlers.now(HttpResponse.plain(status, text + "\n"));
     }
 
-    private static CompletionStage<HttpAnswer> protobuf(MessageLite message) {
-        return PeerHandlers.now(HttpAnswer.of(200, "application/protobuf", message.toByteArray()));
+    private static CompletionStage<HttpResponse> protobuf(MessageLite message) {
+        return PeerHandlers.now(HttpResponse.of(200, "application/protobuf", message.toByteArray()));
     }
 }

@@ -6,11 +6,11 @@ import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.ReadGate;
 import dev.cairn.server.corruption.LocalHashes;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.Pages;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
+import dev.cairn.server.http.StatusHandlers;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberFormat;
@@ -76,9 +76,9 @@ public final class PeerHandlers {
     }
 
     /** Creates the router for all paths, including the lease requests. */
-    public Router router(LeaseForwarding leases, Supplier<Pages.Versions> versions) {
+    public Router router(LeaseForwarding leases, Supplier<StatusHandlers.Versions> versions) {
         Router router = Router.plain();
-        Pages.addVersion(router, versions);
+        StatusHandlers.addVersion(router, versions);
         router.any(MEMBERS, forMethod("GET", this::members));
         router.under(PROMOTE, forMethod("POST", this::promote));
         router.any(HASH_KV, forMethod("GET", this::hashKv));
@@ -91,25 +91,25 @@ public final class PeerHandlers {
     private static HttpHandler forMethod(String method, HttpHandler page) {
         return request -> request.method().equals(method)
                 ? page.handle(request)
-                : now(HttpAnswer.plain(405, "Method Not Allowed\n").with("Allow", method));
+                : now(HttpResponse.plain(405, "Method Not Allowed\n").with("Allow", method));
     }
 
-    private CompletionStage<HttpAnswer> members(HttpRequest request) {
-        return now(withClusterId(HttpAnswer.json(200, json(cluster.view().members()))));
+    private CompletionStage<HttpResponse> members(HttpRequest request) {
+        return now(withClusterId(HttpResponse.json(200, json(cluster.view().members()))));
     }
 
-    private CompletionStage<HttpAnswer> promote(HttpRequest request) {
+    private CompletionStage<HttpResponse> promote(HttpRequest request) {
         String text = request.path().substring(PROMOTE.length());
         long id;
         try {
             id = Long.parseUnsignedLong(text);
         } catch (NumberFormatException e) {
-            return now(withClusterId(HttpAnswer.plain(404, "member " + text + " not found in cluster\n")));
+            return now(withClusterId(HttpResponse.plain(404, "member " + text + " not found in cluster\n")));
         }
         String token = request.header("authorization");
-        CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
-        Completion<List<Member>> promoted =
-                Completion.of(members -> answer.complete(withClusterId(HttpAnswer.json(200, json(members)))), error -> {
+        CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
+        Completion<List<Member>> promoted = Completion.of(
+                members -> answer.complete(withClusterId(HttpResponse.json(200, json(members)))), error -> {
                     LOG.atWarn()
                             .setMessage("failed to promote a member")
                             .addKeyValue("member-id", MemberIdentity.hex(id))
@@ -124,19 +124,19 @@ public final class PeerHandlers {
     }
 
     /** With the messages of etcd's membership errors, which differ from those that clients get. */
-    private static HttpAnswer refusal(EtcdError error) {
+    private static HttpResponse refusal(EtcdError error) {
         return switch (error) {
-            case MEMBER_NOT_FOUND -> HttpAnswer.plain(404, "membership: ID not found\n");
-            case MEMBER_NOT_LEARNER -> HttpAnswer.plain(412, "membership: can only promote a learner member\n");
-            case LEARNER_NOT_READY -> HttpAnswer.plain(412, error.message() + "\n");
-            default -> HttpAnswer.json(500, "{\"message\":\"Internal Server Error\"}");
+            case MEMBER_NOT_FOUND -> HttpResponse.plain(404, "membership: ID not found\n");
+            case MEMBER_NOT_LEARNER -> HttpResponse.plain(412, "membership: can only promote a learner member\n");
+            case LEARNER_NOT_READY -> HttpResponse.plain(412, error.message() + "\n");
+            default -> HttpResponse.json(500, "{\"message\":\"Internal Server Error\"}");
         };
     }
 
-    private CompletionStage<HttpAnswer> hashKv(HttpRequest request) {
+    private CompletionStage<HttpResponse> hashKv(HttpRequest request) {
         String asked = request.header(CLUSTER_ID.toLowerCase(java.util.Locale.ROOT));
         if (asked != null && !asked.isEmpty() && !asked.equals(clusterId())) {
-            return now(HttpAnswer.plain(412, CLUSTER_ID_MISMATCH + "\n"));
+            return now(HttpResponse.plain(412, CLUSTER_ID_MISMATCH + "\n"));
         }
         long revision;
         try {
@@ -146,9 +146,9 @@ public final class PeerHandlers {
                     .setMessage("failed to unmarshal request")
                     .addKeyValue("error", String.valueOf(e.getMessage()))
                     .log();
-            return now(HttpAnswer.plain(400, "error unmarshalling request\n"));
+            return now(HttpResponse.plain(400, "error unmarshalling request\n"));
         }
-        CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+        CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
         try {
             fullScans.execute(() -> {
                 try {
@@ -158,15 +158,15 @@ public final class PeerHandlers {
                 }
             });
         } catch (RejectedExecutionException e) {
-            answer.complete(HttpAnswer.plain(503, EtcdError.TOO_MANY_REQUESTS.message() + "\n"));
+            answer.complete(HttpResponse.plain(503, EtcdError.TOO_MANY_REQUESTS.message() + "\n"));
         }
         return answer;
     }
 
-    private HttpAnswer hashKv(long revision) {
+    private HttpResponse hashKv(long revision) {
         try {
             HashKv hash = hashes.at(revision);
-            return withClusterId(HttpAnswer.json(200, HashKvFormat.answer(hash)));
+            return withClusterId(HttpResponse.json(200, HashKvFormat.answer(hash)));
         } catch (KvException e) {
             String error = e.reason() == KvException.Reason.COMPACTED ? COMPACTED : FUTURE_REVISION;
             LOG.atWarn()
@@ -174,28 +174,28 @@ public final class PeerHandlers {
                     .addKeyValue("requested-revision", revision)
                     .addKeyValue("error", error)
                     .log();
-            return HttpAnswer.plain(400, error + "\n");
+            return HttpResponse.plain(400, error + "\n");
         }
     }
 
-    private CompletionStage<HttpAnswer> downgradeEnabled(HttpRequest request) {
-        CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+    private CompletionStage<HttpResponse> downgradeEnabled(HttpRequest request) {
+        CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
         reads.await(Completion.of(
                 index -> {
                     byte[] body =
                             Boolean.toString(downgradeEnabled.getAsBoolean()).getBytes(StandardCharsets.UTF_8);
-                    answer.complete(withClusterId(HttpAnswer.of(200, "text/plain", body)));
+                    answer.complete(withClusterId(HttpResponse.of(200, "text/plain", body)));
                 },
                 error -> answer.complete(
-                        withClusterId(HttpAnswer.plain(500, "failed linearized read: " + error.message() + "\n")))));
+                        withClusterId(HttpResponse.plain(500, "failed linearized read: " + error.message() + "\n")))));
         return answer;
     }
 
-    private static HttpAnswer probe() {
-        return HttpAnswer.text(200, "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n");
+    private static HttpResponse probe() {
+        return HttpResponse.text(200, "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n");
     }
 
-    private HttpAnswer withClusterId(HttpAnswer answer) {
+    private HttpResponse withClusterId(HttpResponse answer) {
         return answer.with(CLUSTER_ID, clusterId());
     }
 
@@ -209,7 +209,7 @@ public final class PeerHandlers {
                 .collect(Collectors.joining(",", "[", "]\n"));
     }
 
-    static CompletionStage<HttpAnswer> now(@Nullable HttpAnswer answer) {
+    static CompletionStage<HttpResponse> now(@Nullable HttpResponse answer) {
         return CompletableFuture.completedFuture(answer);
     }
 }

@@ -79,7 +79,7 @@ public final class PeerHashClient implements PeerHashes {
                 MemberIdentity.hex(cluster.identity().clusterId()));
         byte[] question = HashKvFormat.question(revision).getBytes(StandardCharsets.UTF_8);
         try {
-            PeerClient.Reply answer = client.ask("GET", url, PeerHandlers.HASH_KV, headers, question, requestLimit)
+            PeerClient.Reply answer = client.exchange("GET", url, PeerHandlers.HASH_KV, headers, question, requestLimit)
                     .get();
             String body = new String(answer.body(), StandardCharsets.UTF_8);
             return answer.status() == 200

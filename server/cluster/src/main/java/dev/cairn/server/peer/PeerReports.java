@@ -6,8 +6,8 @@ import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.MemberReport;
 import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.server.api.MemberReports;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
@@ -38,14 +38,14 @@ public final class PeerReports implements MemberReports {
         router.any(PATH, request -> PeerHandlers.now(respond(request)));
     }
 
-    private HttpAnswer respond(HttpRequest request) {
+    private HttpResponse respond(HttpRequest request) {
         try {
-            return HttpAnswer.of(
+            return HttpResponse.of(
                     200,
                     "application/protobuf",
                     localReport.apply(ReportRequest.parseFrom(request.body())).toByteArray());
         } catch (InvalidProtocolBufferException e) {
-            return HttpAnswer.plain(400, "error unmarshalling request\n");
+            return HttpResponse.plain(400, "error unmarshalling request\n");
         }
     }
 
@@ -66,7 +66,7 @@ public final class PeerReports implements MemberReports {
         if (url == member.peerUrls().size()) {
             return CompletableFuture.completedFuture(rowOf(member).build());
         }
-        return client.ask("POST", member.peerUrls().get(url), PATH, Map.of(), request.toByteArray(), LIMIT)
+        return client.exchange("POST", member.peerUrls().get(url), PATH, Map.of(), request.toByteArray(), LIMIT)
                 .thenCompose(reply -> read(member, reply))
                 .exceptionallyCompose(failure -> ask(member, request, url + 1));
     }

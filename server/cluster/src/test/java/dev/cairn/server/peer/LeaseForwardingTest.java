@@ -13,8 +13,8 @@ import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.leasepb.LeaseInternalRequest;
 import dev.cairn.proto.leasepb.LeaseInternalResponse;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import java.time.Duration;
 import java.util.Map;
@@ -36,7 +36,7 @@ class LeaseForwardingTest {
         store.close();
     }
 
-    private HttpAnswer timeToLive(boolean keys) {
+    private HttpResponse timeToLive(boolean keys) {
         LeaseTimeToLiveRequest request =
                 LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(keys).build();
         byte[] body = LeaseInternalRequest.newBuilder()
@@ -64,7 +64,7 @@ class LeaseForwardingTest {
 
         lessor.attach(LEASE, KEY);
         lessor.attachedAll();
-        HttpAnswer response = timeToLive(true);
+        HttpResponse response = timeToLive(true);
         assertThat(response.status()).isEqualTo(200);
         assertThat(LeaseInternalResponse.parseFrom(response.body())
                         .getLeaseTimeToLiveResponse()

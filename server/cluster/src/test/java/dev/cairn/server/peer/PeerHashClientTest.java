@@ -18,9 +18,9 @@ import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.corruption.LocalHashes;
 import dev.cairn.server.corruption.PeerHashes.Failure;
 import dev.cairn.server.corruption.PeerHashes.Response;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
-import dev.cairn.server.http.Pages;
+import dev.cairn.server.http.HttpResponse;
+import dev.cairn.server.http.StatusHandlers;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
@@ -106,7 +106,7 @@ class PeerHashClientTest {
 
     @Test
     void shouldTryEveryUrlOfAMember() throws Exception {
-        String silent = serve(request -> CompletableFuture.completedFuture(HttpAnswer.notFound()));
+        String silent = serve(request -> CompletableFuture.completedFuture(HttpResponse.notFound()));
         String good = serve(pages(CLUSTER));
         member(2, silent, good);
         assertThat(client.at(9)).containsExactly(Response.of(2, List.of(silent, good), HASH));
@@ -114,8 +114,8 @@ class PeerHashClientTest {
 
     @Test
     void shouldTreatInvalidResponsesAsUnreachable() throws Exception {
-        String nonsense = serve(request -> CompletableFuture.completedFuture(HttpAnswer.json(200, "{\"hash\":")));
-        String refusing = serve(request -> CompletableFuture.completedFuture(HttpAnswer.plain(500, COMPACTED_TEXT)));
+        String nonsense = serve(request -> CompletableFuture.completedFuture(HttpResponse.json(200, "{\"hash\":")));
+        String refusing = serve(request -> CompletableFuture.completedFuture(HttpResponse.plain(500, COMPACTED_TEXT)));
         member(2, nonsense);
         member(3, refusing);
         member(4, "http://127.0.0.1:1");
@@ -135,7 +135,7 @@ class PeerHashClientTest {
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
         LeaseForwarding leases = new LeaseForwarding(
                 lessor, reads, (request, done) -> done.fail(EtcdError.STOPPED), Duration.ofSeconds(1));
-        return pages.router(leases, () -> new Pages.Versions("", "", ""));
+        return pages.router(leases, () -> new StatusHandlers.Versions("", "", ""));
     }
 
     private String serve(HttpHandler handler) throws Exception {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.net.EventLoops;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
@@ -53,7 +53,7 @@ class PeerPortTest {
                 config,
                 loops,
                 null,
-                () -> request -> CompletableFuture.completedFuture(HttpAnswer.text(200, "served " + request.path())),
+                () -> request -> CompletableFuture.completedFuture(HttpResponse.text(200, "served " + request.path())),
                 ChannelInboundHandlerAdapter::new);
     }
 

@@ -60,7 +60,7 @@ final class Option<T> {
         FEATURES("Features:"),
         /** Options that etcd does not have. */
         BACKUPS("Backups (not in etcd):"),
-        INSIGHT("Console, accounting and audit (not in etcd):"),
+        OPERATIONS("Console, accounting and audit (not in etcd):"),
         UNSAFE("Unsafe feature:"),
         /** Parsed, but not listed. */
         UNLISTED("");

@@ -525,29 +525,29 @@ final class Options {
     static final Option<String> CONSOLE = string(
             "console",
             "",
-            Section.INSIGHT,
+            Section.OPERATIONS,
             "Web console under /console/: 'off', 'read' or 'write' (empty: read, on loopback only).");
     static final Option<List<String>> ACCOUNTING_PREFIXES = strings(
             "accounting-prefixes",
             "",
-            Section.INSIGHT,
+            Section.OPERATIONS,
             "Comma-separated key prefixes whose usage is exported as metrics.");
     static final Option<String> AUDIT_LOG = string(
             "audit-log",
             "",
-            Section.INSIGHT,
+            Section.OPERATIONS,
             "File for the audit of calls, or 'log' for the server's log (empty to disable).");
     static final Option<List<String>> AUDIT_RULES = strings(
             "audit-rules",
             "",
-            Section.INSIGHT,
+            Section.OPERATIONS,
             "Comma-separated rules such as 'skip prefix=/leases/' or 'record kind=read user=ada'.");
-    static final Option<Boolean> AUDIT_SYNC =
-            bool("audit-sync", "false", Section.INSIGHT, "Respond to an audited call only after its line is on disk.");
+    static final Option<Boolean> AUDIT_SYNC = bool(
+            "audit-sync", "false", Section.OPERATIONS, "Respond to an audited call only after its line is on disk.");
     static final Option<Long> AUDIT_MAX_MEGABYTES =
-            unsigned("audit-max-megabytes", "100", Section.INSIGHT, "Size at which the audit file is rotated.");
+            unsigned("audit-max-megabytes", "100", Section.OPERATIONS, "Size at which the audit file is rotated.");
     static final Option<Long> AUDIT_MAX_FILES = unsigned(
-            "audit-max-files", "10", Section.INSIGHT, "Number of rotated audit files to retain (0 is unlimited).");
+            "audit-max-files", "10", Section.OPERATIONS, "Number of rotated audit files to retain (0 is unlimited).");
 
     // Unsafe
     static final Option<Boolean> FORCE_NEW_CLUSTER = bool(

@@ -23,7 +23,8 @@ public final class StartupHint {
         if (config.certFile().isEmpty()) {
             return "--cacert=" + Path.of(config.dataDir().toString(), "fixtures", "client", "cert.pem");
         }
-        String own = config.clientCertAuth() || !config.trustedCaFile().isEmpty() ? " --cert=FILE --key=FILE" : "";
-        return "--cacert=" + (config.trustedCaFile().isEmpty() ? "FILE" : config.trustedCaFile()) + own;
+        String clientCertificate =
+                config.clientCertAuth() || !config.trustedCaFile().isEmpty() ? " --cert=FILE --key=FILE" : "";
+        return "--cacert=" + (config.trustedCaFile().isEmpty() ? "FILE" : config.trustedCaFile()) + clientCertificate;
     }
 }

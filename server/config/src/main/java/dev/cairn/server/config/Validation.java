@@ -73,7 +73,7 @@ final class Validation {
         backups(values, notices);
         ConsoleMode.parse(values.get(Options.CONSOLE));
         AuditSettings.of(values);
-        oldDiscovery(values, notices);
+        v2Discovery(values, notices);
         if (values.get(Options.NAME).equals(Options.NAME.defaultValue())) {
             notices.add(Notice.warn(
                     "it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple members have the same default name",
@@ -344,7 +344,7 @@ final class Validation {
     }
 
     /** Reports which options of v2 discovery have no effect. */
-    private static void oldDiscovery(Values values, List<Notice> notices) {
+    private static void v2Discovery(Values values, List<Notice> notices) {
         boolean discovers = !values.get(Options.DISCOVERY).isEmpty();
         if (discovers && values.get(Options.DISCOVERY_FALLBACK).equals("proxy")) {
             notices.add(noEffect(Options.DISCOVERY_FALLBACK, "the v2 proxy is not supported"));
@@ -361,11 +361,11 @@ final class Validation {
     /** The state of a gate: its own setting, else that of its stage, else its default. */
     static boolean gate(Values values, FeatureGate gate) {
         var given = values.get(Options.FEATURE_GATES);
-        Boolean own = given.get(gate.gateName());
-        if (own == null) {
-            own = given.get(gate.stage().all());
+        Boolean enabled = given.get(gate.gateName());
+        if (enabled == null) {
+            enabled = given.get(gate.stage().all());
         }
-        return own == null ? gate.onByDefault() : own;
+        return enabled == null ? gate.onByDefault() : enabled;
     }
 
     private static void tlsVersions(Values values) throws ConfigException {
@@ -480,11 +480,11 @@ final class Validation {
         if (discovers(values, source) && !isClusterGiven(values, source)) {
             values.put(Options.INITIAL_CLUSTER, "");
         } else if (!values.isGiven(Options.INITIAL_CLUSTER)) {
-            List<String> own = new ArrayList<>();
+            List<String> members = new ArrayList<>();
             for (EtcdUrl url : values.get(Options.INITIAL_ADVERTISE_PEER_URLS)) {
-                own.add(values.get(Options.NAME) + "=" + url.text());
+                members.add(values.get(Options.NAME) + "=" + url.text());
             }
-            values.put(Options.INITIAL_CLUSTER, String.join(",", own));
+            values.put(Options.INITIAL_CLUSTER, String.join(",", members));
         }
         if (values.get(Options.DATA_DIR).isEmpty()) {
             String directory = values.get(Options.NAME) + ".etcd";

@@ -225,7 +225,7 @@ class CommandLineTest {
             }
         }
         assertThat(Options.all())
-                .filteredOn(o -> o.section != Option.Section.BACKUPS && o.section != Option.Section.INSIGHT)
+                .filteredOn(o -> o.section != Option.Section.BACKUPS && o.section != Option.Section.OPERATIONS)
                 // Flags of releases before 3.7.
                 .filteredOn(o -> o != Options.DISCOVERY && o != Options.DISCOVERY_PROXY && o != Options.ENABLE_V2)
                 .extracting(o -> o.name)

@@ -4,9 +4,9 @@ import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.server.config.ConsoleMode;
 import dev.cairn.server.config.EtcdUrl;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import io.grpc.netty.shaded.io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -39,14 +39,14 @@ final class ConsoleGuard {
 
     /** Null if the request may load the page. */
     @Nullable
-    HttpAnswer refusal(HttpRequest request) {
+    HttpResponse refusal(HttpRequest request) {
         if (localOnly && !isLocal(request)) {
-            return HttpAnswer.plain(
+            return HttpResponse.plain(
                     404, "the console is served on loopback only; start with --console=read or --console=write\n");
         }
         // By default the console allows no more than the gateway, which does not accept a certificate as a login.
         if (localOnly && (!gateway || hasCertificate(request))) {
-            return HttpAnswer.plain(
+            return HttpResponse.plain(
                     404, "with client certificates or without the JSON gateway, the console needs --console=read\n");
         }
         // Any site can make its own name resolve to this address, but cannot pass TLS with it.
@@ -55,7 +55,7 @@ final class ConsoleGuard {
                 && !hosts.contains(host)
                 && !NetUtil.isValidIpV4Address(host)
                 && !NetUtil.isValidIpV6Address(host)) {
-            return HttpAnswer.plain(421, "the console does not know this host name; add it to --host-whitelist\n");
+            return HttpResponse.plain(421, "the console does not know this host name; add it to --host-whitelist\n");
         }
         return null;
     }

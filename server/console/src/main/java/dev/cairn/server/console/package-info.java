@@ -1,5 +1,5 @@
 /**
- * The web console. {@link dev.cairn.server.console.ConsolePages} serves its files, which are plain JavaScript modules
+ * The web console. {@link dev.cairn.server.console.ConsoleHandler} serves its files, which are plain JavaScript modules
  * among this package's resources; {@code app.js} is the first to read. Knows no store: the page makes ordinary calls.
  */
 @NullMarked

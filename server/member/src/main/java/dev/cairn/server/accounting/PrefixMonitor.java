@@ -72,8 +72,8 @@ public final class PrefixMonitor implements Runnable {
                 continue;
             }
             String prefix = KeyText.of(quota.getPrefix());
-            metrics.showQuota(prefix, PrefixMetrics.KEYS, usage.getKeys(), quota.getSoftKeys(), quota.getMaxKeys());
-            metrics.showQuota(prefix, PrefixMetrics.BYTES, usage.getBytes(), quota.getSoftBytes(), quota.getMaxBytes());
+            metrics.setQuota(prefix, PrefixMetrics.KEYS, usage.getKeys(), quota.getSoftKeys(), quota.getMaxKeys());
+            metrics.setQuota(prefix, PrefixMetrics.BYTES, usage.getBytes(), quota.getSoftBytes(), quota.getMaxBytes());
             if (isAboveSoftLimit(usage) && !isAboveSoftLimit(before)) {
                 LOG.atWarn()
                         .setMessage("prefix exceeds its soft quota")
@@ -108,8 +108,8 @@ public final class PrefixMonitor implements Runnable {
                 metrics.bytes.with(prefix).set(group.getBytes());
                 metrics.historyBytes.with(prefix).set(group.getHistoryBytes());
                 metrics.leasedKeys.with(prefix).set(group.getLeasedKeys());
-                metrics.writesPerSecond.with(prefix).follow(() -> group.getWrites() / seconds);
-                metrics.readsPerSecond.with(prefix).follow(() -> group.getReads() / seconds);
+                metrics.writesPerSecond.with(prefix).setSupplier(() -> group.getWrites() / seconds);
+                metrics.readsPerSecond.with(prefix).setSupplier(() -> group.getReads() / seconds);
             }
         } catch (KvException | IllegalStateException e) {
             if (!scans.isShutdown()) {

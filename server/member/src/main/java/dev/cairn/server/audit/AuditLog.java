@@ -78,8 +78,8 @@ public final class AuditLog implements AutoCloseable {
                 throw e;
             }
         }
-        metrics.auditSequence.follow(() -> last.sequence());
-        metrics.auditFailing.follow(() -> failing ? 1 : 0);
+        metrics.auditSequence.setSupplier(() -> last.sequence());
+        metrics.auditFailing.setSupplier(() -> failing ? 1 : 0);
     }
 
     /** Whether other calls than the console's may be recorded. */

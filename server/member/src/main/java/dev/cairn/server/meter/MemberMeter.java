@@ -48,30 +48,30 @@ public final class MemberMeter
         metrics.server.id.with(MemberIdentity.hex(memberId)).set(1);
         metrics.server.version.with(EtcdVersion.SERVER).set(1);
         metrics.server.goVersion.with("java" + Runtime.version().feature()).set(1);
-        metrics.server.hasLeader.follow(() -> status.hasLeader() ? 1 : 0);
-        metrics.server.isLeader.follow(() -> status.leader() == memberId ? 1 : 0);
-        metrics.server.isLearner.follow(() -> status.isLearner() ? 1 : 0);
-        metrics.server.proposalsCommittedTotal.follow(status::committedIndex);
-        metrics.server.proposalsAppliedTotal.follow(status::appliedIndex);
-        metrics.server.proposalsPending.follow(proposals::pending);
+        metrics.server.hasLeader.setSupplier(() -> status.hasLeader() ? 1 : 0);
+        metrics.server.isLeader.setSupplier(() -> status.leader() == memberId ? 1 : 0);
+        metrics.server.isLearner.setSupplier(() -> status.isLearner() ? 1 : 0);
+        metrics.server.proposalsCommittedTotal.setSupplier(status::committedIndex);
+        metrics.server.proposalsAppliedTotal.setSupplier(status::appliedIndex);
+        metrics.server.proposalsPending.setSupplier(proposals::pending);
         metrics.server.quotaBackendBytes.set(quota.limitBytes());
-        metrics.server.authRevision.follow(authRevision::getAsLong);
+        metrics.server.authRevision.setSupplier(authRevision::getAsLong);
     }
 
     /** Connects the gauges of the store with their sources. */
     public void bind(MvccStore store, WatchHub watches) {
-        metrics.mvcc.currentRevision.follow(store::currentRevision);
+        metrics.mvcc.currentRevision.setSupplier(store::currentRevision);
         // -1 before the first compaction, as in etcd.
-        metrics.mvcc.compactRevision.follow(() -> store.compactedRevision() <= 0 ? -1 : store.compactedRevision());
-        metrics.mvcc.keysTotal.follow(store::keys);
-        metrics.mvcc.dbTotalSizeInBytes.follow(store::totalSize);
-        metrics.mvcc.dbTotalSizeInUseInBytes.follow(store::sizeInUse);
-        metrics.mvcc.watchStreamTotal.follow(watches::streams);
-        metrics.mvcc.watcherTotal.follow(watches::watchers);
-        metrics.mvcc.slowWatcherTotal.follow(watches::slowWatchers);
-        metrics.mvcc.pendingEventsTotal.follow(watches::eventsPending);
-        metrics.mvcc.eventsTotal.follow(watches::eventsSent);
-        metrics.mvcc.dbOpenReadTransactions.follow(() -> store.storage().readers());
+        metrics.mvcc.compactRevision.setSupplier(() -> store.compactedRevision() <= 0 ? -1 : store.compactedRevision());
+        metrics.mvcc.keysTotal.setSupplier(store::keys);
+        metrics.mvcc.dbTotalSizeInBytes.setSupplier(store::totalSize);
+        metrics.mvcc.dbTotalSizeInUseInBytes.setSupplier(store::sizeInUse);
+        metrics.mvcc.watchStreamTotal.setSupplier(watches::streams);
+        metrics.mvcc.watcherTotal.setSupplier(watches::watchers);
+        metrics.mvcc.slowWatcherTotal.setSupplier(watches::slowWatchers);
+        metrics.mvcc.pendingEventsTotal.setSupplier(watches::eventsPending);
+        metrics.mvcc.eventsTotal.setSupplier(watches::eventsSent);
+        metrics.mvcc.dbOpenReadTransactions.setSupplier(() -> store.storage().readers());
     }
 
     private void setFeatures(ServerConfig config) {

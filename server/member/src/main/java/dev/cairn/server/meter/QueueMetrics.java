@@ -18,11 +18,11 @@ public final class QueueMetrics {
 
     public void register(String name, QueueView queue) {
         if (queue.sizeMax() < Integer.MAX_VALUE) {
-            metrics.queueEntries.with(name).follow(queue::size);
+            metrics.queueEntries.with(name).setSupplier(queue::size);
             metrics.queueEntriesMax.with(name).set(queue.sizeMax());
         }
         if (queue.bytesMax() < Long.MAX_VALUE) {
-            metrics.queueBytes.with(name).follow(queue::bytes);
+            metrics.queueBytes.with(name).setSupplier(queue::bytes);
             metrics.queueBytesMax.with(name).set(queue.bytesMax());
         }
     }
@@ -30,7 +30,7 @@ public final class QueueMetrics {
     /** The queue of a thread pool. */
     public void register(String name, ExecutorService pool) {
         if (pool instanceof ThreadPoolExecutor threads) {
-            metrics.queueEntries.with(name).follow(() -> threads.getQueue().size());
+            metrics.queueEntries.with(name).setSupplier(() -> threads.getQueue().size());
             metrics.queueEntriesMax
                     .with(name)
                     .set(threads.getQueue().size() + threads.getQueue().remainingCapacity());
@@ -38,25 +38,25 @@ public final class QueueMetrics {
     }
 
     public void register(LeaseMemory leases) {
-        metrics.queueBytes.with("leases").follow(leases::bytes);
+        metrics.queueBytes.with("leases").setSupplier(leases::bytes);
         metrics.queueBytesMax.with("leases").set(leases.bytesMax());
     }
 
     public void register(WatchHub watches) {
-        metrics.queueEntries.with("watch-events").follow(watches::eventsPending);
-        metrics.queueBytes.with("watch-events").follow(watches::bytesPending);
+        metrics.queueEntries.with("watch-events").setSupplier(watches::eventsPending);
+        metrics.queueBytes.with("watch-events").setSupplier(watches::bytesPending);
         metrics.queueBytesMax.with("watch-events").set(watches.bytesPendingMax());
     }
 
     public void register(MvccStore store) {
-        metrics.queueBytes.with("store-overlay").follow(store::overlayBytes);
+        metrics.queueBytes.with("store-overlay").setSupplier(store::overlayBytes);
         metrics.queueBytesMax.with("store-overlay").set(store.overlayBytesMax());
-        metrics.compressionSavedBytes.follow(store::savedBytes);
-        metrics.lmdbPageSizeBytes.follow(() -> store.storage().pageBytes());
-        metrics.lmdbPages.follow(() -> store.storage().pages());
-        metrics.lmdbPagesFree.follow(() -> store.storage().pagesFree());
-        metrics.lmdbMapSizeBytes.follow(() -> store.storage().mapBytes());
-        metrics.lmdbReaders.follow(() -> store.storage().readers());
-        metrics.lmdbReadersMax.follow(() -> store.storage().readersMax());
+        metrics.compressionSavedBytes.setSupplier(store::savedBytes);
+        metrics.lmdbPageSizeBytes.setSupplier(() -> store.storage().pageBytes());
+        metrics.lmdbPages.setSupplier(() -> store.storage().pages());
+        metrics.lmdbPagesFree.setSupplier(() -> store.storage().pagesFree());
+        metrics.lmdbMapSizeBytes.setSupplier(() -> store.storage().mapBytes());
+        metrics.lmdbReaders.setSupplier(() -> store.storage().readers());
+        metrics.lmdbReadersMax.setSupplier(() -> store.storage().readersMax());
     }
 }

@@ -36,7 +36,7 @@ class AuditLogTest {
     private AuditLog open(boolean sync, long bytesMax) throws IOException {
         return new AuditLog(
                 new AuditSettings(true, file, List.of(), sync, bytesMax, 2),
-                metrics.own,
+                metrics.cairn,
                 Executors.newSingleThreadExecutor());
     }
 
@@ -155,15 +155,15 @@ class AuditLogTest {
         ExecutorService writer = Executors.newSingleThreadExecutor();
         CompletableFuture<Void> disk = new CompletableFuture<>();
         writer.execute(disk::join);
-        try (AuditLog audit =
-                new AuditLog(new AuditSettings(true, file, List.of(), false, Long.MAX_VALUE, 0), metrics.own, writer)) {
+        try (AuditLog audit = new AuditLog(
+                new AuditSettings(true, file, List.of(), false, Long.MAX_VALUE, 0), metrics.cairn, writer)) {
             for (int i = 0; i < 100; i++) {
                 assertThat(add(audit, "k".repeat(1 << 20))).isDone();
             }
             disk.complete(null);
         }
 
-        assertThat(metrics.own.auditDropped.value()).isEqualTo(92);
+        assertThat(metrics.cairn.auditDropped.value()).isEqualTo(92);
         assertThat(AuditVerifier.verify(file, null).gaps()).isEqualTo(1);
         assertThat(Files.readString(file)).contains("92 calls");
     }

@@ -39,16 +39,16 @@ public final class StartCommand {
     }
 
     /** The result of parsing a command line. */
-    public sealed interface Asked {
+    public sealed interface Parsed {
         /** Start the command. */
-        record Start(FlagValues values) implements Asked {}
+        record Start(FlagValues values) implements Parsed {}
 
         /** Exit with this output. */
-        record Exit(int status, String stdout, String stderr) implements Asked {}
+        record Exit(int status, String stdout, String stderr) implements Parsed {}
     }
 
     /** @param arguments of the command line, beginning with the name of this command */
-    public Asked read(List<String> arguments) {
+    public Parsed read(List<String> arguments) {
         List<String> rest = new ArrayList<>(arguments.subList(1, arguments.size()));
         int word = 0;
         while (word < rest.size() && rest.get(word).startsWith("-")) {
@@ -64,13 +64,13 @@ public final class StartCommand {
             help = readFlags(rest, start ? flags : Map.of(), values);
         } catch (ConfigException e) {
             String error = e.getMessage();
-            return new Asked.Exit(1, "", "Error: " + error + "\n" + usage(start) + "\n" + error);
+            return new Parsed.Exit(1, "", "Error: " + error + "\n" + usage(start) + "\n" + error);
         }
         if (help || !start) {
-            return new Asked.Exit(
+            return new Parsed.Exit(
                     0, (start ? "start " + about : name + " related command") + "\n\n" + usage(start), "");
         }
-        return new Asked.Start(values);
+        return new Parsed.Start(values);
     }
 
     /** Returns whether help was requested. */

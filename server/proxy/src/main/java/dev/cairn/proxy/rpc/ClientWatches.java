@@ -52,7 +52,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     /** Guarded by the lock, like all fields below. */
     private final Deque<WatchResponse> waiting = new ArrayDeque<>();
 
-    private final List<Watcher> slow = new ArrayList<>();
+    private final List<Watcher> lagging = new ArrayList<>();
     private long waitingBytes;
     private boolean sending;
     private boolean ended;
@@ -208,7 +208,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     private void forget(Watcher watcher) {
         lock.lock();
         try {
-            slow.remove(watcher);
+            lagging.remove(watcher);
         } finally {
             lock.unlock();
         }
@@ -255,7 +255,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     void joinLater(Watcher watcher) {
         lock.lock();
         try {
-            slow.add(watcher);
+            lagging.add(watcher);
         } finally {
             lock.unlock();
         }
@@ -285,11 +285,11 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         List<Watcher> joining;
         lock.lock();
         try {
-            if (!waiting.isEmpty() || slow.isEmpty() || ended) {
+            if (!waiting.isEmpty() || lagging.isEmpty() || ended) {
                 return;
             }
-            joining = List.copyOf(slow);
-            slow.clear();
+            joining = List.copyOf(lagging);
+            lagging.clear();
         } finally {
             lock.unlock();
         }
@@ -322,7 +322,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         try {
             ended = true;
             waiting.clear();
-            slow.clear();
+            lagging.clear();
             waitingBytes = 0;
         } finally {
             lock.unlock();

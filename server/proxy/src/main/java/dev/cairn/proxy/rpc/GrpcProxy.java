@@ -45,18 +45,18 @@ public final class GrpcProxy implements AutoCloseable {
     private final Settings settings;
     private final EventLoop loop;
     private final Upstream members;
-    private final @Nullable Upstream own;
+    private final @Nullable Upstream self;
     private final LeaderMonitor leader;
     private final List<ServerServiceDefinition> services;
     private final Metrics metrics = new Metrics();
     private final GrpcMetrics calls;
-    private final ProxyPages pages;
+    private final ProxyHandlers pages;
 
     /**
      * The settings of the proxy.
      *
      * @param members how to connect to the members
-     * @param own how to connect to the proxy itself at its advertised address; null without an address
+     * @param self how to connect to the proxy itself at its advertised address; null without an address
      * @param advertised address; empty for none
      * @param prefix under which proxies register their addresses; empty to disable registration
      * @param ttlSeconds how long a registration remains after its proxy has stopped
@@ -67,7 +67,7 @@ public final class GrpcProxy implements AutoCloseable {
      */
     public record Settings(
             Upstream.Settings members,
-            Upstream.@Nullable Settings own,
+            Upstream.@Nullable Settings self,
             String advertised,
             String prefix,
             long ttlSeconds,
@@ -81,7 +81,7 @@ public final class GrpcProxy implements AutoCloseable {
         this.settings = settings;
         this.loop = loops.group().next();
         this.members = new Upstream(settings.members(), loops);
-        this.own = settings.own() == null ? null : new Upstream(settings.own(), loops);
+        this.self = settings.self() == null ? null : new Upstream(settings.self(), loops);
         Channel channel = members.channel();
         this.leader = new LeaderMonitor(channel, loop);
         Namespace namespace =
@@ -117,9 +117,9 @@ public final class GrpcProxy implements AutoCloseable {
         services.add(PassThroughService.of(LockGrpc.getServiceDescriptor(), channel, Map.of()));
         calls = metrics.grpc(services, false);
         List<String> endpoints = members.endpoints();
-        pages = new ProxyPages(
+        pages = new ProxyHandlers(
                 kv,
-                own == null ? null : own.channel(),
+                self == null ? null : self.channel(),
                 new PeerClient(new PeerNetwork(
                         loops.group(),
                         loops.tcpClient(),
@@ -221,26 +221,26 @@ public final class GrpcProxy implements AutoCloseable {
      * @param more adds pages to the client port
      */
     public ClientPort.Content content(java.util.function.Consumer<Router> more) {
-        Router clientPages = Router.plain();
-        pages.addTo(clientPages);
-        more.accept(clientPages);
-        Router metricsPages = Router.plain();
-        pages.addTo(metricsPages);
+        Router clientHandlers = Router.plain();
+        pages.addTo(clientHandlers);
+        more.accept(clientHandlers);
+        Router metricsHandlers = Router.plain();
+        pages.addTo(metricsHandlers);
         List<ServerInterceptor> interceptors = new ArrayList<>();
         if (settings.logged()) {
             interceptors.add(new CallLog());
         }
         interceptors.add(new Caller.ServerSide());
-        interceptors.add(new AnswerMemory.ServerSide(AnswerMemory.Budget.ofProcess()));
-        return new ClientPort.Content(services, interceptors, calls, clientPages, metricsPages);
+        interceptors.add(new ResponseMemory.ServerSide(ResponseMemory.Budget.ofProcess()));
+        return new ClientPort.Content(services, interceptors, calls, clientHandlers, metricsHandlers);
     }
 
     @Override
     public void close() {
         leader.close();
         members.close();
-        if (own != null) {
-            own.close();
+        if (self != null) {
+            self.close();
         }
     }
 }

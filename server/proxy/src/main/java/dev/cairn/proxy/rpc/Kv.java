@@ -17,13 +17,13 @@ import io.grpc.stub.StreamObserver;
  * response or one error.
  */
 interface Kv {
-    void range(RangeRequest request, StreamObserver<RangeResponse> answer);
+    void range(RangeRequest request, StreamObserver<RangeResponse> response);
 
-    void put(PutRequest request, StreamObserver<PutResponse> answer);
+    void put(PutRequest request, StreamObserver<PutResponse> response);
 
-    void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> answer);
+    void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> response);
 
-    void txn(TxnRequest request, StreamObserver<TxnResponse> answer);
+    void txn(TxnRequest request, StreamObserver<TxnResponse> response);
 
-    void compact(CompactionRequest request, StreamObserver<CompactionResponse> answer);
+    void compact(CompactionRequest request, StreamObserver<CompactionResponse> response);
 }

@@ -33,33 +33,33 @@ final class KvProxy extends KVGrpc.KVImplBase {
     KvProxy(Kv members, ProxyMetrics metrics) {
         this.members = members;
         this.metrics = metrics;
-        metrics.cacheKeysTotal.follow(cache::size);
+        metrics.cacheKeysTotal.setSupplier(cache::size);
     }
 
     @Override
-    public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
+    public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
         String token = Caller.current().token();
         if (request.getSerializable()) {
             if (cache.isCompacted(request)) {
                 metrics.cacheHitsTotal.increment();
-                answer.onError(EtcdError.COMPACTED.asException());
+                reply.onError(EtcdError.COMPACTED.asException());
                 return;
             }
             RangeResponse known = cache.get(request, token);
             if (known != null) {
                 metrics.cacheHitsTotal.increment();
-                answer.onNext(known);
-                answer.onCompleted();
+                reply.onNext(known);
+                reply.onCompleted();
                 return;
             }
             metrics.cacheMissesTotal.increment();
         }
         RangeCache.Pending pending = cache.await(request, token);
-        members.range(request, new Answer<>(answer) {
+        members.range(request, new UnaryResponse<>(reply) {
             @Override
             public void onNext(RangeResponse response) {
                 pending.take(response);
-                answer.onNext(response);
+                reply.onNext(response);
             }
 
             @Override
@@ -71,26 +71,26 @@ final class KvProxy extends KVGrpc.KVImplBase {
     }
 
     @Override
-    public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> answer) {
-        answer.onError(Status.UNIMPLEMENTED
+    public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> reply) {
+        reply.onError(Status.UNIMPLEMENTED
                 .withDescription("RangeStream is not supported by the gRPC proxy")
                 .asRuntimeException());
     }
 
     @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> answer) {
+    public void put(PutRequest request, StreamObserver<PutResponse> reply) {
         Runnable changes = () -> cache.invalidate(request.getKey(), ByteString.EMPTY);
-        members.put(request, changing(changes, answer));
+        members.put(request, changing(changes, reply));
     }
 
     @Override
-    public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> answer) {
+    public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> reply) {
         Runnable changes = () -> cache.invalidate(request.getKey(), request.getRangeEnd());
-        members.deleteRange(request, changing(changes, answer));
+        members.deleteRange(request, changing(changes, reply));
     }
 
     @Override
-    public void txn(TxnRequest request, StreamObserver<TxnResponse> answer) {
+    public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
         Runnable changes = () -> {
             // The comparison may have shown that the cached value is outdated.
             for (Compare compare : request.getCompareList()) {
@@ -98,7 +98,7 @@ final class KvProxy extends KVGrpc.KVImplBase {
             }
             invalidate(request);
         };
-        members.txn(request, changing(changes, answer));
+        members.txn(request, changing(changes, reply));
     }
 
     /**
@@ -124,13 +124,13 @@ final class KvProxy extends KVGrpc.KVImplBase {
      * Invalidates before the write, since it may take effect without a response, and after it, since reads may have
      * filled the cache in between.
      */
-    private static <A> StreamObserver<A> changing(Runnable changes, StreamObserver<A> answer) {
+    private static <A> StreamObserver<A> changing(Runnable changes, StreamObserver<A> reply) {
         changes.run();
-        return new Answer<>(answer) {
+        return new UnaryResponse<>(reply) {
             @Override
             public void onNext(A response) {
                 changes.run();
-                answer.onNext(response);
+                reply.onNext(response);
             }
 
             @Override
@@ -142,10 +142,10 @@ final class KvProxy extends KVGrpc.KVImplBase {
     }
 
     @Override
-    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> answer) {
-        members.compact(request, Answer.to(answer, (CompactionResponse response) -> {
+    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> reply) {
+        members.compact(request, UnaryResponse.to(reply, (CompactionResponse response) -> {
             cache.compact(request.getRevision());
-            answer.onNext(response);
+            reply.onNext(response);
         }));
     }
 }

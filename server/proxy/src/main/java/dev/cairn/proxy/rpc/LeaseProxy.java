@@ -44,42 +44,42 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
      * first call.
      */
     @Override
-    public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> answer) {
-        members.withWaitForReady().leaseGrant(request, answer);
+    public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> reply) {
+        members.withWaitForReady().leaseGrant(request, reply);
     }
 
     @Override
-    public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> answer) {
-        members.leaseRevoke(request, answer);
+    public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> reply) {
+        members.leaseRevoke(request, reply);
     }
 
     @Override
-    public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> answer) {
-        members.leaseLeases(request, answer);
+    public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> reply) {
+        members.leaseLeases(request, reply);
     }
 
     @Override
-    public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> answer) {
+    public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> reply) {
         Namespace inside = namespace;
         if (inside == null) {
-            members.leaseTimeToLive(request, answer);
+            members.leaseTimeToLive(request, reply);
             return;
         }
         members.leaseTimeToLive(
                 request,
-                Answer.to(
-                        answer,
-                        (LeaseTimeToLiveResponse response) -> answer.onNext(response.toBuilder()
+                UnaryResponse.to(
+                        reply,
+                        (LeaseTimeToLiveResponse response) -> reply.onNext(response.toBuilder()
                                 .clearKeys()
                                 .addAllKeys(inside.outside(response.getKeysList()))
                                 .build())));
     }
 
     @Override
-    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> answers) {
+    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> responses) {
         Caller caller = Caller.current();
         ClientRenewals stream =
-                new ClientRenewals(renewals, (ServerCallStreamObserver<LeaseKeepAliveResponse>) answers, caller);
+                new ClientRenewals(renewals, (ServerCallStreamObserver<LeaseKeepAliveResponse>) responses, caller);
         stream.begin();
         if (caller.requiresLeader()) {
             Runnable lost = () -> caller.execute(() -> stream.fail(EtcdError.NO_LEADER.status()));
@@ -99,7 +99,7 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
         private final Renewals renewals;
         private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
         private final Caller caller;
-        private final Deque<LeaseKeepAliveResponse> answered = new ArrayDeque<>();
+        private final Deque<LeaseKeepAliveResponse> responded = new ArrayDeque<>();
         private int open;
         private boolean requested;
         private boolean closed;
@@ -133,7 +133,7 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
                 @Override
                 public void renewed(LeaseKeepAliveResponse response) {
                     caller.execute(() -> {
-                        answered.add(response);
+                        responded.add(response);
                         send();
                     });
                 }
@@ -147,8 +147,8 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
         }
 
         private void send() {
-            while (!closed && !answered.isEmpty() && call.isReady()) {
-                call.onNext(answered.remove());
+            while (!closed && !responded.isEmpty() && call.isReady()) {
+                call.onNext(responded.remove());
                 open--;
             }
             if (lastRequest && open == 0 && !closed) {

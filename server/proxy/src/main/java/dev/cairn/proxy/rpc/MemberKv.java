@@ -23,27 +23,27 @@ class MemberKv implements Kv {
     }
 
     @Override
-    public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
-        members.range(request, answer);
+    public void range(RangeRequest request, StreamObserver<RangeResponse> response) {
+        members.range(request, response);
     }
 
     @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> answer) {
-        members.put(request, answer);
+    public void put(PutRequest request, StreamObserver<PutResponse> response) {
+        members.put(request, response);
     }
 
     @Override
-    public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> answer) {
-        members.deleteRange(request, answer);
+    public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> response) {
+        members.deleteRange(request, response);
     }
 
     @Override
-    public void txn(TxnRequest request, StreamObserver<TxnResponse> answer) {
-        members.txn(request, answer);
+    public void txn(TxnRequest request, StreamObserver<TxnResponse> response) {
+        members.txn(request, response);
     }
 
     @Override
-    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> answer) {
-        members.compact(request, answer);
+    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> response) {
+        members.compact(request, response);
     }
 }

@@ -33,12 +33,12 @@ final class MemberList {
 
     ServerMethodDefinition<MemberListRequest, MemberListResponse> method() {
         return ServerMethodDefinition.create(
-                ClusterGrpc.getMemberListMethod(), ServerCalls.asyncUnaryCall(this::answer));
+                ClusterGrpc.getMemberListMethod(), ServerCalls.asyncUnaryCall(this::respond));
     }
 
-    private void answer(MemberListRequest request, StreamObserver<MemberListResponse> answer) {
+    private void respond(MemberListRequest request, StreamObserver<MemberListResponse> response) {
         if (advertised.isEmpty()) {
-            members.memberList(request, answer);
+            members.memberList(request, response);
             return;
         }
         List<ProxyNames.ProxyAddress> known = proxies == null ? List.of() : proxies.all();
@@ -47,7 +47,7 @@ final class MemberList {
                 known.isEmpty() ? List.of(new ProxyNames.ProxyAddress(advertised, ProxyNames.host())) : known) {
             list.addMembers(Member.newBuilder().setName(place.host()).addClientURLs(place.address()));
         }
-        answer.onNext(list.build());
-        answer.onCompleted();
+        response.onNext(list.build());
+        response.onCompleted();
     }
 }

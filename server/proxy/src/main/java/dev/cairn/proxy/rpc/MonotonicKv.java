@@ -32,18 +32,18 @@ final class MonotonicKv extends MemberKv {
     }
 
     @Override
-    public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
-        attempt(request, answer, super::range, RangeResponse::getHeader, newest.get(), 0);
+    public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
+        attempt(request, reply, super::range, RangeResponse::getHeader, newest.get(), 0);
     }
 
     @Override
-    public void txn(TxnRequest request, StreamObserver<TxnResponse> answer) {
-        attempt(request, answer, super::txn, TxnResponse::getHeader, newest.get(), 0);
+    public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
+        attempt(request, reply, super::txn, TxnResponse::getHeader, newest.get(), 0);
     }
 
     private <Q, A> void attempt(
             Q request,
-            StreamObserver<A> answer,
+            StreamObserver<A> reply,
             BiConsumer<Q, StreamObserver<A>> call,
             Function<A, ResponseHeader> header,
             long atLeast,
@@ -58,24 +58,24 @@ final class MonotonicKv extends MemberKv {
                 if (revision >= atLeast) {
                     newest.accumulateAndGet(revision, Math::max);
                     fits = true;
-                    answer.onNext(response);
+                    reply.onNext(response);
                 } else if (failed >= ROUNDS_MAX * endpoints.getAsInt()) {
                     givenUp = true;
-                    answer.onError(NO_NEWER_REVISION.asRuntimeException());
+                    reply.onError(NO_NEWER_REVISION.asRuntimeException());
                 }
             }
 
             @Override
             public void onError(Throwable error) {
-                answer.onError(error);
+                reply.onError(error);
             }
 
             @Override
             public void onCompleted() {
                 if (fits) {
-                    answer.onCompleted();
+                    reply.onCompleted();
                 } else if (!givenUp) {
-                    attempt(request, answer, call, header, atLeast, failed + 1);
+                    attempt(request, reply, call, header, atLeast, failed + 1);
                 }
             }
         });

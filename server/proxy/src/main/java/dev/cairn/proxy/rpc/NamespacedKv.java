@@ -25,49 +25,50 @@ final class NamespacedKv implements Kv {
     }
 
     /** Rejects an empty key, which would become valid with the prefix. */
-    private static boolean refused(ByteString key, StreamObserver<?> answer) {
+    private static boolean refused(ByteString key, StreamObserver<?> reply) {
         if (key.isEmpty()) {
-            answer.onError(EtcdError.EMPTY_KEY.asException());
+            reply.onError(EtcdError.EMPTY_KEY.asException());
         }
         return key.isEmpty();
     }
 
     @Override
-    public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
-        if (!refused(request.getKey(), answer)) {
+    public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
+        if (!refused(request.getKey(), reply)) {
             members.range(
                     namespace.inside(request),
-                    Answer.to(answer, (RangeResponse response) -> answer.onNext(namespace.outside(response))));
+                    UnaryResponse.to(reply, (RangeResponse response) -> reply.onNext(namespace.outside(response))));
         }
     }
 
     @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> answer) {
-        if (!refused(request.getKey(), answer)) {
+    public void put(PutRequest request, StreamObserver<PutResponse> reply) {
+        if (!refused(request.getKey(), reply)) {
             members.put(
                     namespace.inside(request),
-                    Answer.to(answer, (PutResponse response) -> answer.onNext(namespace.outside(response))));
+                    UnaryResponse.to(reply, (PutResponse response) -> reply.onNext(namespace.outside(response))));
         }
     }
 
     @Override
-    public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> answer) {
-        if (!refused(request.getKey(), answer)) {
+    public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> reply) {
+        if (!refused(request.getKey(), reply)) {
             members.deleteRange(
                     namespace.inside(request),
-                    Answer.to(answer, (DeleteRangeResponse response) -> answer.onNext(namespace.outside(response))));
+                    UnaryResponse.to(
+                            reply, (DeleteRangeResponse response) -> reply.onNext(namespace.outside(response))));
         }
     }
 
     @Override
-    public void txn(TxnRequest request, StreamObserver<TxnResponse> answer) {
+    public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
         members.txn(
                 namespace.inside(request),
-                Answer.to(answer, (TxnResponse response) -> answer.onNext(namespace.outside(response))));
+                UnaryResponse.to(reply, (TxnResponse response) -> reply.onNext(namespace.outside(response))));
     }
 
     @Override
-    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> answer) {
-        members.compact(request, answer);
+    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> reply) {
+        members.compact(request, reply);
     }
 }

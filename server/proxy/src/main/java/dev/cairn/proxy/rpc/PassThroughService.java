@@ -29,14 +29,14 @@ final class PassThroughService {
     /**
      * A service whose methods are all forwarded, except for those with an implementation of their own.
      *
-     * @param own by the full name of the method
+     * @param overrides by the full name of the method
      */
     static ServerServiceDefinition of(
-            ServiceDescriptor service, Channel channel, Map<String, ServerMethodDefinition<?, ?>> own) {
+            ServiceDescriptor service, Channel channel, Map<String, ServerMethodDefinition<?, ?>> overrides) {
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
-            ServerMethodDefinition<?, ?> answered = own.get(method.getFullMethodName());
-            methods.add(answered == null ? passThrough(withRawMessages(method), channel) : answered);
+            ServerMethodDefinition<?, ?> responded = overrides.get(method.getFullMethodName());
+            methods.add(responded == null ? passThrough(withRawMessages(method), channel) : responded);
         }
         ServiceDescriptor.Builder described = ServiceDescriptor.newBuilder(service.getName());
         methods.forEach(method -> described.addMethod(method.getMethodDescriptor()));
@@ -62,11 +62,11 @@ final class PassThroughService {
     private static ServerCallHandler<byte[], byte[]> handler(MethodDescriptor<byte[], byte[]> method, Channel channel) {
         return (client, headers) -> {
             ClientCall<byte[], byte[]> member = channel.newCall(method, CallOptions.DEFAULT);
-            ToClient answers = new ToClient(client, member);
-            member.start(answers, new Metadata());
+            ToClient responses = new ToClient(client, member);
+            member.start(responses, new Metadata());
             client.request(1);
             member.request(1);
-            return new ToMember(client, member, answers);
+            return new ToMember(client, member, responses);
         };
     }
 
@@ -74,18 +74,18 @@ final class PassThroughService {
     private static final class ToMember extends ServerCall.Listener<byte[]> {
         private final ServerCall<byte[], byte[]> client;
         private final ClientCall<byte[], byte[]> member;
-        private final ToClient answers;
+        private final ToClient responses;
 
-        ToMember(ServerCall<byte[], byte[]> client, ClientCall<byte[], byte[]> member, ToClient answers) {
+        ToMember(ServerCall<byte[], byte[]> client, ClientCall<byte[], byte[]> member, ToClient responses) {
             this.client = client;
             this.member = member;
-            this.answers = answers;
+            this.responses = responses;
         }
 
         @Override
         public void onMessage(byte[] message) {
             member.sendMessage(message);
-            answers.wantRequest();
+            responses.wantRequest();
         }
 
         @Override
@@ -100,7 +100,7 @@ final class PassThroughService {
 
         @Override
         public void onReady() {
-            answers.clientIsReady();
+            responses.clientIsReady();
         }
     }
 
@@ -112,7 +112,7 @@ final class PassThroughService {
         private final ServerCall<byte[], byte[]> client;
         private final ClientCall<byte[], byte[]> member;
         private boolean wantsRequest;
-        private boolean wantsAnswer;
+        private boolean wantsResponse;
         private boolean headersSent;
 
         ToClient(ServerCall<byte[], byte[]> client, ClientCall<byte[], byte[]> member) {
@@ -129,7 +129,7 @@ final class PassThroughService {
             client.sendMessage(message);
             synchronized (this) {
                 if (!client.isReady()) {
-                    wantsAnswer = true;
+                    wantsResponse = true;
                     return;
                 }
             }
@@ -165,10 +165,10 @@ final class PassThroughService {
 
         void clientIsReady() {
             synchronized (this) {
-                if (!wantsAnswer) {
+                if (!wantsResponse) {
                     return;
                 }
-                wantsAnswer = false;
+                wantsResponse = false;
             }
             member.request(1);
         }

@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
  * reason. Clients that request serializable reads accept this.
  *
  * <p>Bounded by {@link #ENTRIES_MAX} responses and {@link #BYTES_MAX} bytes; the least recently used response is
- * evicted first. A response of more than {@link #ANSWER_BYTES_MAX} bytes is not cached. Pending responses are bounded
+ * evicted first. A response of more than {@link #RESPONSE_BYTES_MAX} bytes is not cached. Pending responses are bounded
  * by the calls in flight.
  */
 final class RangeCache {
     static final int ENTRIES_MAX = 2048;
     static final long BYTES_MAX = 64L << 20;
-    static final int ANSWER_BYTES_MAX = 1 << 20;
+    static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
@@ -200,7 +200,7 @@ final class RangeCache {
     private void put(CacheKey cacheKey, RangeResponse response) {
         long size = (long) response.getSerializedSize() + cacheKey.request().getSerializedSize();
         long revision = cacheKey.request().getRevision();
-        if (size > ANSWER_BYTES_MAX || (revision > 0 && revision < compactedRevision)) {
+        if (size > RESPONSE_BYTES_MAX || (revision > 0 && revision < compactedRevision)) {
             return;
         }
         remove(cacheKey);

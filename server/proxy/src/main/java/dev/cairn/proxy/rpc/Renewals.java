@@ -53,11 +53,11 @@ final class Renewals {
         } finally {
             lock.unlock();
         }
-        caller.shared().runApart(() -> ask(lease, mine));
+        caller.shared().runApart(() -> sendRenewal(lease, mine));
     }
 
     /** Sends one request on a stream of its own, which costs no more than a unary call. */
-    private void ask(Lease lease, List<Waiting> mine) {
+    private void sendRenewal(Lease lease, List<Waiting> mine) {
         StreamObserver<LeaseKeepAliveRequest> stream = members.withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS)
                 .leaseKeepAlive(new StreamObserver<>() {
                     @Override

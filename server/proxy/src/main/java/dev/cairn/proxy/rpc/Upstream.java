@@ -118,7 +118,7 @@ public final class Upstream implements AutoCloseable {
         connections = builder.build();
         channel = ClientInterceptors.intercept(
                 connections,
-                new AnswerMemory.ClientSide(),
+                new ResponseMemory.ClientSide(),
                 new Caller.ClientSide(EtcdVersion.SERVER),
                 new SendLimit(bytes(settings.maxSendBytes())));
         reconnects = loops.group()

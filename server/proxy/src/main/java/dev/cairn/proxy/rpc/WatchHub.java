@@ -71,7 +71,7 @@ final class WatchHub {
         this.loop = loop;
         this.namespace = namespace;
         this.metrics = metrics;
-        metrics.watchersCoalescingTotal.follow(this::coalesced);
+        metrics.watchersCoalescingTotal.setSupplier(this::coalesced);
     }
 
     private double coalesced() {
@@ -192,7 +192,7 @@ final class WatchHub {
                 watcher.skipTo(next);
                 revision = watcher.next() - 1;
             }
-            watcher.tellCreated(known.toBuilder().setRevision(revision).build());
+            watcher.sendCreated(known.toBuilder().setRevision(revision).build());
         }
 
         void open() {
@@ -257,7 +257,7 @@ final class WatchHub {
                 if (watcher.beginsNow()) {
                     watcher.skipTo(next);
                 }
-                watcher.tellCreated(at);
+                watcher.sendCreated(at);
             }
         }
 
@@ -265,7 +265,7 @@ final class WatchHub {
             header = at;
             next = Math.max(next, at.getRevision() + 1);
             for (Watcher watcher : receivers) {
-                watcher.tellProgress(at);
+                watcher.sendProgress(at);
             }
         }
 
@@ -280,13 +280,13 @@ final class WatchHub {
                     .toList();
             next = Math.max(next, events.get(events.size() - 1).getKv().getModRevision() + 1);
             metrics.eventsCoalescingTotal.add(Math.max(0, receivers.size() - 1));
-            List<Watcher> slow = new ArrayList<>();
+            List<Watcher> lagging = new ArrayList<>();
             for (Watcher watcher : receivers) {
                 if (!watcher.send(response.getHeader(), events, bare)) {
-                    slow.add(watcher);
+                    lagging.add(watcher);
                 }
             }
-            for (Watcher watcher : slow) {
+            for (Watcher watcher : lagging) {
                 remove(watcher);
                 watcher.stream().joinLater(watcher);
             }
@@ -305,7 +305,7 @@ final class WatchHub {
                 } else {
                     receivers.remove(watcher);
                     broadcastOf.remove(watcher);
-                    watcher.tellCanceled(response);
+                    watcher.sendCanceled(response);
                 }
             }
             if (refused && !others.isEmpty()) {

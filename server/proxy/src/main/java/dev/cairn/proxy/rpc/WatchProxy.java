@@ -22,9 +22,9 @@ final class WatchProxy extends WatchGrpc.WatchImplBase {
     }
 
     @Override
-    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
+    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
         Caller caller = Caller.current();
-        ClientWatches stream = new ClientWatches(hub, kv, (ServerCallStreamObserver<WatchResponse>) answers, caller);
+        ClientWatches stream = new ClientWatches(hub, kv, (ServerCallStreamObserver<WatchResponse>) responses, caller);
         stream.begin();
         if (caller.requiresLeader()) {
             Runnable lost = () -> stream.fail(EtcdError.NO_LEADER);

@@ -95,7 +95,7 @@ final class Watcher {
     }
 
     /** Notifies the client, once, that the watcher was created. */
-    void tellCreated(ResponseHeader at) {
+    void sendCreated(ResponseHeader at) {
         if (!createdSent) {
             createdSent = true;
             header = at;
@@ -104,7 +104,7 @@ final class Watcher {
     }
 
     /** Notifies the client that the members have cancelled the watch. */
-    void tellCanceled(WatchResponse from) {
+    void sendCanceled(WatchResponse from) {
         header = from.getHeader();
         stream.force(response(header)
                 .setCreated(!createdSent && from.getCreated())
@@ -122,7 +122,7 @@ final class Watcher {
      * this watcher is ahead of the broadcast: it may have resumed at a later revision than the broadcast has reached,
      * or been moved there from another broadcast.
      */
-    void tellProgress(ResponseHeader at) {
+    void sendProgress(ResponseHeader at) {
         boolean isNews = at.getRevision() >= Math.max(next - 1, request.getStartRevision());
         if (isNews && request.getProgressNotify() && stream.offer(response(at).build())) {
             header = at;

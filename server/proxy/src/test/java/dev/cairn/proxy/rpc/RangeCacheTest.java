@@ -94,10 +94,10 @@ class RangeCacheTest {
         assertThat(knows(range("k9", "", 0))).isFalse();
         assertThat(knows(range("k10", "", 0))).isTrue();
 
-        cache.await(range("large", "", 0), "").take(response(RangeCache.ANSWER_BYTES_MAX));
+        cache.await(range("large", "", 0), "").take(response(RangeCache.RESPONSE_BYTES_MAX));
         assertThat(knows(range("large", "", 0))).isFalse();
         for (int i = 0; i < 100; i++) {
-            cache.await(range("big" + i, "", 0), "").take(response(RangeCache.ANSWER_BYTES_MAX - 100));
+            cache.await(range("big" + i, "", 0), "").take(response(RangeCache.RESPONSE_BYTES_MAX - 100));
         }
         assertThat(cache.size()).isBetween(60, 64);
     }

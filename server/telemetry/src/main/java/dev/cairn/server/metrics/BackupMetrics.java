@@ -28,7 +28,7 @@ public final class BackupMetrics {
         registry.gauge(
                         "cairn_backup_last_duration_seconds",
                         "Duration of the last full backup, including verification.")
-                .follow(() -> lastDurationMillis.get() / MILLIS_PER_SECOND);
+                .setSupplier(() -> lastDurationMillis.get() / MILLIS_PER_SECOND);
         lastBytes = registry.gauge("cairn_backup_last_bytes", "Size of the last full backup.");
         lastRevision = registry.gauge("cairn_backup_last_revision", "Newest revision in the last full backup.");
         taken = registry.counter("cairn_backup_taken_total", "Full backups written and verified.");

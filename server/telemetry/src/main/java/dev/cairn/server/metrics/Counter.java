@@ -20,7 +20,7 @@ public final class Counter extends Series {
     }
 
     /** Reads the value from the supplier from this call on. It must only increase, and neither block nor fail. */
-    public void follow(LongSupplier supplier) {
+    public void setSupplier(LongSupplier supplier) {
         source = supplier;
     }
 

@@ -34,7 +34,7 @@ public final class Gauge extends Series {
     }
 
     /** Reads the value from the supplier from this call on. It must neither block nor fail. */
-    public void follow(DoubleSupplier supplier) {
+    public void setSupplier(DoubleSupplier supplier) {
         source = supplier;
     }
 

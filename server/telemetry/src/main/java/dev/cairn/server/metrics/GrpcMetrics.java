@@ -33,7 +33,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     private static final String GONE = "connection terminated for unknown reason";
 
     /** Services that etcd registers after its metrics, or does not have. */
-    private static final Set<String> SHOWN_WHEN_CALLED =
+    private static final Set<String> EXPORTED_WHEN_CALLED =
             Set.of("v3lockpb.Lock", "v3electionpb.Election", "cairnpb.Admin");
 
     private static final List<String> CODES = List.of(
@@ -136,7 +136,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     /** Creates the series that etcd shows before their first use. They are about a thousand. */
     void addUnusedSeries() {
         for (String name : served.keySet()) {
-            if (!SHOWN_WHEN_CALLED.contains(MethodDescriptor.extractFullServiceName(name))) {
+            if (!EXPORTED_WHEN_CALLED.contains(MethodDescriptor.extractFullServiceName(name))) {
                 for (int code = 0; code < CODES.size(); code++) {
                     seriesOf(name).handled().of(code);
                 }
@@ -172,7 +172,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
         private final Method method;
         private final long startNanos;
         private boolean requested;
-        private boolean answered;
+        private boolean responded;
 
         CallTracer(Method method) {
             this.method = method;
@@ -188,7 +188,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
         @Override
         public void outboundMessage(int sequence) {
-            answered = true;
+            responded = true;
             method.sent.increment();
         }
 
@@ -212,7 +212,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
             // As in etcd, the end of a stream counts as a received message, and an error as a sent one.
             if (method.isTalk) {
                 method.received.increment();
-            } else if (method.isUnary && requested && !answered) {
+            } else if (method.isUnary && requested && !responded) {
                 method.sent.increment();
             }
             if (method.seconds != null) {

@@ -75,8 +75,8 @@ final class JvmMetrics {
         Family<Gauge> seconds = registry.countersOf(
                 "cairn_jvm_gc_collection_seconds_total", "Time spent in garbage collections.", "gc");
         for (GarbageCollectorMXBean gc : ManagementFactory.getGarbageCollectorMXBeans()) {
-            counts.with(gc.getName()).follow(gc::getCollectionCount);
-            seconds.with(gc.getName()).follow(() -> gc.getCollectionTime() / MILLIS_PER_SECOND);
+            counts.with(gc.getName()).setSupplier(gc::getCollectionCount);
+            seconds.with(gc.getName()).setSupplier(() -> gc.getCollectionTime() / MILLIS_PER_SECOND);
         }
     }
 
@@ -87,7 +87,7 @@ final class JvmMetrics {
     private void byPool(String name, String help, String meterName) {
         Family<Gauge> family = registry.gauges(name, help, "pool");
         for (Meter meter : meters.find(meterName).meters()) {
-            family.with(String.valueOf(meter.getId().getTag("id"))).follow(() -> value(meter));
+            family.with(String.valueOf(meter.getId().getTag("id"))).setSupplier(() -> value(meter));
         }
     }
 

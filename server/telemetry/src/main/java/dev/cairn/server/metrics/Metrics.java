@@ -1,6 +1,5 @@
 package dev.cairn.server.metrics;
 
-import dev.cairn.files.ProcessLimits;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,14 +17,14 @@ public final class Metrics {
     public final MvccMetrics mvcc;
     public final DiskMetrics disk;
     public final NetworkMetrics network;
-    public final CairnMetrics own;
+    public final CairnMetrics cairn;
     public final ProxyMetrics proxy;
     public final PrefixMetrics prefixes;
 
     private final Registry registry;
 
     private final Gauge scrapesInFlight;
-    private final Counter scrapesAnswered;
+    private final Counter scrapesServed;
     private volatile @Nullable GrpcMetrics calls;
     private volatile @Nullable BackupMetrics backups;
 
@@ -45,14 +44,14 @@ public final class Metrics {
         mvcc = new MvccMetrics(registry);
         disk = new DiskMetrics(registry);
         network = new NetworkMetrics(registry);
-        own = new CairnMetrics(registry);
+        cairn = new CairnMetrics(registry);
         proxy = new ProxyMetrics(registry);
         prefixes = new PrefixMetrics(registry);
 
         scrapesInFlight = registry.gauge("promhttp_metric_handler_requests_in_flight", "Scrapes in flight.");
         Family<Counter> scrapes =
                 registry.counters("promhttp_metric_handler_requests_total", "Scrapes by status.", "code");
-        scrapesAnswered = scrapes.with("200");
+        scrapesServed = scrapes.with("200");
         // These series exist from the start, as in etcd.
         scrapes.with("500");
         scrapes.with("503");
@@ -90,11 +89,6 @@ public final class Metrics {
         return registry.declared();
     }
 
-    /** The limit of open files of the process; NaN if the system does not report it. */
-    public static double openFilesMax() {
-        return ProcessLimits.openFiles();
-    }
-
     /** As {@link #render}, without blocking: the first scrape loads Micrometer, and does so on the executor. */
     public CompletionStage<String> scrape(Executor loader) {
         return loaded
@@ -125,7 +119,7 @@ public final class Metrics {
             return registry.render();
         } finally {
             scrapesInFlight.decrement();
-            scrapesAnswered.increment();
+            scrapesServed.increment();
         }
     }
 }

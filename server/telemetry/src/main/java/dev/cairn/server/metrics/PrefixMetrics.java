@@ -39,7 +39,7 @@ public final class PrefixMetrics {
     }
 
     /** @param resource {@link #KEYS} or {@link #BYTES} */
-    public void showQuota(String prefix, String resource, long amount, long soft, long hard) {
+    public void setQuota(String prefix, String resource, long amount, long soft, long hard) {
         used.with(prefix, resource).set(amount);
         limit.with(prefix, resource).set(hard);
         softLimit.with(prefix, resource).set(soft);

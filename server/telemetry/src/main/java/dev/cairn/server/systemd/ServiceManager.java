@@ -18,7 +18,7 @@ public final class ServiceManager {
     /** Notifies the service manager that the environment names. The result is only logged. */
     public static void announceReady(Logger log) {
         log.atInfo().log("notifying init daemon");
-        String failure = tellReady(System.getenv());
+        String failure = sendReady(System.getenv());
         if (failure == null) {
             log.atInfo().log("successfully notified init daemon");
         } else {
@@ -30,7 +30,7 @@ public final class ServiceManager {
     }
 
     /** Returns null if the notification was sent or not requested, otherwise the reason of the failure. */
-    static @Nullable String tellReady(Map<String, String> environment) {
+    static @Nullable String sendReady(Map<String, String> environment) {
         String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
         if (socket.isEmpty()) {
             return null;

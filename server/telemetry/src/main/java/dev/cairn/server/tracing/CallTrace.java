@@ -90,7 +90,7 @@ public final class CallTrace {
     }
 
     /** A response is being sent. */
-    synchronized void answered(@Nullable Object message) {
+    synchronized void responded(@Nullable Object message) {
         WatchResponse notice = message == null ? null : notices.decode(message);
         if (notice != null) {
             onWatchNotice(notice);

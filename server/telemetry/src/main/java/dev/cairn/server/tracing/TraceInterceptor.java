@@ -109,7 +109,7 @@ final class TraceInterceptor implements ServerInterceptor {
 
         @Override
         public void sendMessage(R message) {
-            trace.answered(message);
+            trace.responded(message);
             super.sendMessage(message);
         }
 

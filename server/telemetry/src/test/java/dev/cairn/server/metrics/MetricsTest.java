@@ -103,7 +103,7 @@ class MetricsTest {
         Gauge gauge = registry.gauge("g_total", "Help.");
         gauge.set(true);
         assertThat(registry.render()).endsWith("# TYPE g_total gauge\ng_total 1\n");
-        gauge.follow(() -> 1.5);
+        gauge.setSupplier(() -> 1.5);
         assertThat(registry.render()).endsWith("g_total 1.5\n");
     }
 

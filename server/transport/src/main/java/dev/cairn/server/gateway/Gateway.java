@@ -2,10 +2,10 @@ package dev.cairn.server.gateway;
 
 import com.google.protobuf.Message;
 import dev.cairn.json.JsonValues;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.StreamingBody;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
@@ -75,9 +75,9 @@ public final class Gateway implements HttpHandler {
     }
 
     @Override
-    public CompletionStage<HttpAnswer> handle(HttpRequest request) {
+    public CompletionStage<HttpResponse> handle(HttpRequest request) {
         if (WebSocketUpgrade.isWanted(request)) {
-            HttpAnswer refused = WebSocketUpgrade.refusal(request);
+            HttpResponse refused = WebSocketUpgrade.refusal(request);
             return CompletableFuture.completedFuture(refused != null ? refused : upgraded(request));
         }
         String override = request.header("x-http-method-override");
@@ -87,13 +87,14 @@ public final class Gateway implements HttpHandler {
         MethodDescriptor<?, ?> called = Routes.find(request.path());
         Status refusal = refusal(called, method);
         if (called == null || refusal != null) {
-            return CompletableFuture.completedFuture(Answers.error(refusal == null ? Answers.NOT_FOUND : refusal));
+            return CompletableFuture.completedFuture(
+                    HttpResponses.error(refusal == null ? HttpResponses.NOT_FOUND : refusal));
         }
         CallHeaders headers;
         try {
             headers = CallHeaders.of(request.headers());
         } catch (JsonFormatException e) {
-            return CompletableFuture.completedFuture(Answers.error(invalid(e)));
+            return CompletableFuture.completedFuture(HttpResponses.error(invalid(e)));
         }
         // If there is an override, etcd first reads the body as a form, so the call receives an empty body.
         boolean read = form && override != null && !override.isEmpty();
@@ -104,7 +105,7 @@ public final class Gateway implements HttpHandler {
      * In a stream of requests, each message must take effect when it arrives: a lease may expire before the last one.
      */
     @Override
-    public boolean answersEarly(HttpRequest head) {
+    public boolean respondsEarly(HttpRequest head) {
         MethodDescriptor<?, ?> called = Routes.find(head.path());
         return called != null
                 && !called.getType().clientSendsOneMessage()
@@ -115,9 +116,9 @@ public final class Gateway implements HttpHandler {
 
     private static @Nullable Status refusal(@Nullable MethodDescriptor<?, ?> called, String method) {
         if (called == null) {
-            return Answers.NOT_FOUND;
+            return HttpResponses.NOT_FOUND;
         }
-        return method.equals("POST") ? null : Answers.METHOD_NOT_ALLOWED;
+        return method.equals("POST") ? null : HttpResponses.METHOD_NOT_ALLOWED;
     }
 
     private static HttpConnection connection(HttpRequest request) {
@@ -128,7 +129,7 @@ public final class Gateway implements HttpHandler {
         return connection;
     }
 
-    private <Q, R extends Message> CompletionStage<HttpAnswer> call(
+    private <Q, R extends Message> CompletionStage<HttpResponse> call(
             MethodDescriptor<Q, ?> called, CallHeaders headers, byte[] body, HttpConnection connection) {
         MethodDescriptor<Q, R> method = typed(called);
         StreamingBody arriving = method.getType().clientSendsOneMessage() ? null : connection.body();
@@ -140,23 +141,23 @@ public final class Gateway implements HttpHandler {
             try {
                 requests.takeOnly();
             } catch (JsonFormatException e) {
-                return CompletableFuture.completedFuture(Answers.error(invalid(e)));
+                return CompletableFuture.completedFuture(HttpResponses.error(invalid(e)));
             }
         }
-        CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+        CompletableFuture<HttpResponse> response = new CompletableFuture<>();
         if (method.getType().serverSendsOneMessage()) {
-            GatewayCall<Q, ?> call =
-                    open(method, headers, connection, requests, new Answers.One(answer, connection.eventLoop()));
+            GatewayCall<Q, ?> call = open(
+                    method, headers, connection, requests, new HttpResponses.One(response, connection.eventLoop()));
             call.start(headers);
             readBody(arriving, requests, call);
         } else {
-            Answers.Lines lines = new Answers.Lines(answer, connection.eventLoop());
+            HttpResponses.Lines lines = new HttpResponses.Lines(response, connection.eventLoop());
             GatewayCall<Q, ?> call = open(method, headers, connection, requests, lines);
             lines.whenWritable(call::onWritable);
             call.start(headers);
             readBody(arriving, requests, call);
         }
-        return answer;
+        return response;
     }
 
     private void readBody(@Nullable StreamingBody body, JsonRequests<?> requests, GatewayCall<?, ?> call) {
@@ -166,13 +167,13 @@ public final class Gateway implements HttpHandler {
         int valueBytesMax = valueBytesMax();
         RequestStream intake =
                 new RequestStream(requests, valueBytesMax, body::read, length -> call.refuse(length, valueBytesMax));
-        requests.whenTaken(intake::look);
+        requests.whenTaken(intake::drain);
         body.readBy(new StreamingBody.Reader() {
             @Override
             public void part(byte[] part) {
                 requests.add(part);
                 call.onRequests();
-                intake.look();
+                intake.drain();
             }
 
             @Override
@@ -188,17 +189,18 @@ public final class Gateway implements HttpHandler {
         return (int) Math.min(Integer.MAX_VALUE, 2L * messageBytesMax);
     }
 
-    private HttpAnswer upgraded(HttpRequest request) {
+    private HttpResponse upgraded(HttpRequest request) {
         MethodDescriptor<?, ?> called = Routes.find(request.path());
         if (called == null) {
             return WebSocketUpgrade.accepted(
-                    request, new WebSocketSession.LastWord(MessageWriter.error(Answers.NOT_FOUND)));
+                    request, new WebSocketSession.FinalMessage(MessageWriter.error(HttpResponses.NOT_FOUND)));
         }
         CallHeaders headers;
         try {
             headers = CallHeaders.of(WebSocketUpgrade.headers(request));
         } catch (JsonFormatException e) {
-            return WebSocketUpgrade.accepted(request, new WebSocketSession.LastWord(MessageWriter.error(invalid(e))));
+            return WebSocketUpgrade.accepted(
+                    request, new WebSocketSession.FinalMessage(MessageWriter.error(invalid(e))));
         }
         return WebSocketUpgrade.accepted(request, session(called, headers, connection(request)));
     }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * until the fields before it are written. Lists and long fields are written when they are read, so these must be in
  * order among each other.
  */
-final class JsonTranscoder implements JsonText {
+final class JsonTranscoder implements JsonChunks {
     /**
      * Number of bytes that are collected before they are printed, and the approximate length of a piece. Divisible by
      * 3, as base64 requires.

@@ -17,11 +17,11 @@ final class MessageWriter {
     private MessageWriter() {}
 
     /** The response of a call with a single response. */
-    static byte[] answer(MessageOrBuilder message) {
+    static byte[] response(MessageOrBuilder message) {
         return bytes(json(message));
     }
 
-    static JsonText answer(LongMessage message) {
+    static JsonChunks response(LongMessage message) {
         return new JsonTranscoder(message, "", "");
     }
 
@@ -35,7 +35,7 @@ final class MessageWriter {
      *
      * @param after text after the message; a line break if the responses are sent as lines
      */
-    static JsonText result(LongMessage message, String after) {
+    static JsonChunks result(LongMessage message, String after) {
         return new JsonTranscoder(message, RESULT, "}" + after);
     }
 

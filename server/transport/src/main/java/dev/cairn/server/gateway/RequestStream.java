@@ -30,7 +30,7 @@ final class RequestStream {
     }
 
     /** Must be called after data has arrived or was read by the call. */
-    void look() {
+    void drain() {
         int held = requests.held();
         if (held > valueBytesMax) {
             tooLong.accept(held);

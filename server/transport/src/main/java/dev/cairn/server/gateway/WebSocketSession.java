@@ -23,7 +23,7 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
     private final Function<WebSocketSession<Q>, GatewayCall<Q, ?>> opener;
 
     private final RequestStream intake;
-    private final AnswerQueue queue;
+    private final ResponseQueue queue;
     private @Nullable Sink sink;
 
     private @Nullable GatewayCall<Q, ?> call;
@@ -40,7 +40,7 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
             MethodDescriptor.MethodType type,
             int valueBytesMax,
             Function<WebSocketSession<Q>, GatewayCall<Q, ?>> opener) {
-        this.queue = new AnswerQueue(eventLoop);
+        this.queue = new ResponseQueue(eventLoop);
         this.requests = requests;
         this.type = type;
         this.intake = new RequestStream(
@@ -52,7 +52,7 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
     }
 
     /** Sends one message and closes the web socket. */
-    record LastWord(byte[] message) implements HttpStream {
+    record FinalMessage(byte[] message) implements HttpStream {
         @Override
         public void begin(Sink sink) {
             sink.write(message);
@@ -105,7 +105,7 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
 
     private void updateReading() {
         if (!closed && sink != null) {
-            intake.look();
+            intake.drain();
         }
     }
 
@@ -119,7 +119,7 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
     private void last(byte[] message) {
         if (!closed) {
             closed = true;
-            queue.add(JsonText.of(message));
+            queue.add(JsonChunks.of(message));
             queue.end();
         }
         GatewayCall<Q, ?> under = call;
@@ -148,12 +148,12 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
 
     @Override
     public void message(Message response) {
-        write(type.serverSendsOneMessage() ? MessageWriter.answer(response) : MessageWriter.line(response));
+        write(type.serverSendsOneMessage() ? MessageWriter.response(response) : MessageWriter.line(response));
     }
 
     @Override
     public void message(LongMessage response) {
-        queue.add(type.serverSendsOneMessage() ? MessageWriter.answer(response) : MessageWriter.result(response, ""));
+        queue.add(type.serverSendsOneMessage() ? MessageWriter.response(response) : MessageWriter.result(response, ""));
     }
 
     @Override
@@ -173,6 +173,6 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
 
     private void write(byte[] json) {
         boolean line = json.length > 0 && json[json.length - 1] == '\n';
-        queue.add(JsonText.of(line ? Arrays.copyOf(json, json.length - 1) : json));
+        queue.add(JsonChunks.of(line ? Arrays.copyOf(json, json.length - 1) : json));
     }
 }

@@ -1,8 +1,8 @@
 package dev.cairn.server.gateway;
 
 import dev.cairn.crypto.Digests;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.HttpStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -38,7 +38,7 @@ final class WebSocketUpgrade {
     }
 
     /** Returns the error response if the request cannot be upgraded; null if it can. */
-    static @Nullable HttpAnswer refusal(HttpRequest request) {
+    static @Nullable HttpResponse refusal(HttpRequest request) {
         if (!request.method().equals("GET")) {
             return refused(405, "Method Not Allowed\n");
         }
@@ -49,8 +49,8 @@ final class WebSocketUpgrade {
         return null;
     }
 
-    private static HttpAnswer refused(int status, String text) {
-        return HttpAnswer.plain(status, text).with("Sec-Websocket-Version", VERSION);
+    private static HttpResponse refused(int status, String text) {
+        return HttpResponse.plain(status, text).with("Sec-Websocket-Version", VERSION);
     }
 
     private static boolean isKey(String key) {
@@ -62,13 +62,15 @@ final class WebSocketUpgrade {
     }
 
     /** Returns the response that opens the web socket, for a request without {@link #refusal}. */
-    static HttpAnswer accepted(HttpRequest request, HttpStream talk) {
-        HttpAnswer answer = HttpAnswer.webSocket(talk)
+    static HttpResponse accepted(HttpRequest request, HttpStream talk) {
+        HttpResponse response = HttpResponse.webSocket(talk)
                 .with("Upgrade", "websocket")
                 .with("Connection", "Upgrade")
                 .with("Sec-WebSocket-Accept", accept(String.valueOf(request.header("sec-websocket-key"))));
         String protocol = request.header(PROTOCOL);
-        return protocol != null && protocol.startsWith(BEARER) ? answer.with("Sec-WebSocket-Protocol", BEARER) : answer;
+        return protocol != null && protocol.startsWith(BEARER)
+                ? response.with("Sec-WebSocket-Protocol", BEARER)
+                : response;
     }
 
     private static String accept(String key) {

@@ -8,13 +8,13 @@ import java.util.concurrent.CompletionStage;
  */
 @FunctionalInterface
 public interface HttpHandler {
-    CompletionStage<HttpAnswer> handle(HttpRequest request);
+    CompletionStage<HttpResponse> handle(HttpRequest request);
 
     /**
      * Whether the request is answered while its body is still arriving. It is then passed on without a body, which must
      * be read from its {@link HttpConnection#body connection}.
      */
-    default boolean answersEarly(HttpRequest head) {
+    default boolean respondsEarly(HttpRequest head) {
         return false;
     }
 }

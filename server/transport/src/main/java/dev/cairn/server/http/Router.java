@@ -42,7 +42,7 @@ public final class Router implements HttpHandler {
     private final Map<String, HttpHandler> exact = new HashMap<>();
     private final Map<String, HttpHandler> prefixes = new TreeMap<>();
     private final Map<String, String> oldPrefixes = new TreeMap<>();
-    private Function<HttpRequest, @Nullable HttpAnswer> refusal = request -> null;
+    private Function<HttpRequest, @Nullable HttpResponse> refusal = request -> null;
     private final boolean guarded;
     private final Set<String> origins;
     private final Set<String> hosts;
@@ -73,7 +73,7 @@ public final class Router implements HttpHandler {
                 path,
                 request -> request.method().equals("GET")
                         ? page.handle(request)
-                        : CompletableFuture.completedFuture(HttpAnswer.onlyGet()));
+                        : CompletableFuture.completedFuture(HttpResponse.onlyGet()));
     }
 
     /** Adds a page that handles all methods itself. */
@@ -99,12 +99,12 @@ public final class Router implements HttpHandler {
      * Sets a function that is called for every request after the host check. If it returns a response, that is sent
      * unchanged; null accepts the request.
      */
-    public void refuse(Function<HttpRequest, @Nullable HttpAnswer> reason) {
+    public void refuse(Function<HttpRequest, @Nullable HttpResponse> reason) {
         refusal = reason;
     }
 
     @Override
-    public CompletionStage<HttpAnswer> handle(HttpRequest received) {
+    public CompletionStage<HttpResponse> handle(HttpRequest received) {
         HttpRequest request = resolveAlias(received);
         if (!guarded) {
             return find(request).handle(request);
@@ -113,28 +113,28 @@ public final class Router implements HttpHandler {
         // The check is not needed with TLS: another site cannot make a browser connect under a name that is not in the
         // certificate.
         if (!request.secure() && !isAll(hosts) && !hosts.contains(host)) {
-            return CompletableFuture.completedFuture(HttpAnswer.plain(
+            return CompletableFuture.completedFuture(HttpResponse.plain(
                     421,
                     String.format(
                                     Locale.ROOT,
                                     HOST_REFUSED,
                                     host.replace("\\", "\\\\").replace("\"", "\\\"")) + "\n"));
         }
-        HttpAnswer refused = refusal.apply(request);
+        HttpResponse refused = refusal.apply(request);
         if (refused != null) {
             return CompletableFuture.completedFuture(refused);
         }
         String origin = allowedOrigin(request);
-        CompletionStage<HttpAnswer> answer = request.method().equals("OPTIONS")
-                ? CompletableFuture.completedFuture(HttpAnswer.empty(200))
+        CompletionStage<HttpResponse> response = request.method().equals("OPTIONS")
+                ? CompletableFuture.completedFuture(HttpResponse.empty(200))
                 : find(request).handle(request);
-        return origin == null ? answer : answer.thenApply(a -> a.isWebSocket() ? a : withCors(a, origin));
+        return origin == null ? response : response.thenApply(a -> a.isWebSocket() ? a : withCors(a, origin));
     }
 
     @Override
-    public boolean answersEarly(HttpRequest received) {
+    public boolean respondsEarly(HttpRequest received) {
         HttpRequest head = resolveAlias(received);
-        return find(head).answersEarly(head);
+        return find(head).respondsEarly(head);
     }
 
     private HttpRequest resolveAlias(HttpRequest request) {
@@ -170,7 +170,7 @@ public final class Router implements HttpHandler {
         if (prefixes.containsKey(path + "/")) {
             return redirect(path + "/", request.query(), TEMPORARILY);
         }
-        return r -> CompletableFuture.completedFuture(HttpAnswer.notFound());
+        return r -> CompletableFuture.completedFuture(HttpResponse.notFound());
     }
 
     /** Removes empty, dot and dot-dot segments. A slash at the end is kept. */
@@ -195,7 +195,7 @@ public final class Router implements HttpHandler {
         try {
             location = new URI(null, null, path, null).toASCIIString() + (query.isEmpty() ? "" : "?" + query);
         } catch (java.net.URISyntaxException e) {
-            return r -> CompletableFuture.completedFuture(HttpAnswer.notFound());
+            return r -> CompletableFuture.completedFuture(HttpResponse.notFound());
         }
         String escaped = location.replace("&", "&amp;")
                 .replace("\"", "&#34;")
@@ -206,9 +206,9 @@ public final class Router implements HttpHandler {
                 .getBytes(java.nio.charset.StandardCharsets.UTF_8);
         return r -> {
             boolean shown = r.method().equals("GET") || r.method().equals("HEAD");
-            HttpAnswer answer =
-                    shown ? HttpAnswer.of(status, "text/html; charset=utf-8", body) : HttpAnswer.empty(status);
-            return CompletableFuture.completedFuture(answer.with("Location", location));
+            HttpResponse response =
+                    shown ? HttpResponse.of(status, "text/html; charset=utf-8", body) : HttpResponse.empty(status);
+            return CompletableFuture.completedFuture(response.with("Location", location));
         };
     }
 
@@ -237,8 +237,8 @@ public final class Router implements HttpHandler {
         return origin != null && origins.contains(origin) ? origin : null;
     }
 
-    private static HttpAnswer withCors(HttpAnswer answer, String origin) {
-        return answer.with("Access-Control-Allow-Methods", METHODS)
+    private static HttpResponse withCors(HttpResponse response, String origin) {
+        return response.with("Access-Control-Allow-Methods", METHODS)
                 .with("Access-Control-Allow-Origin", origin)
                 .with("Access-Control-Allow-Headers", HEADERS);
     }

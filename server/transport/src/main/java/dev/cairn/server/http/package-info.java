@@ -2,7 +2,7 @@
  * The HTTP pages of the client port: version, health, liveness and readiness, metrics, variables.
  *
  * <p>Read first: {@link dev.cairn.server.http.Router} (paths, CORS, host check),
- * {@link dev.cairn.server.http.HealthPages} (the checks and their texts), {@link dev.cairn.server.http.HealthSource}
+ * {@link dev.cairn.server.http.HealthHandlers} (the checks and their texts), {@link dev.cairn.server.http.HealthSource}
  * (the server state that they need), {@link dev.cairn.server.http.HttpStream} (streamed responses and web sockets).
  *
  * <p>Threading: handlers run on event loops and must not block; if they have to wait, they complete the response later.

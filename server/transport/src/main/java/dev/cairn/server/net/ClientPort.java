@@ -59,7 +59,7 @@ public final class ClientPort {
      * Time limits after the grace period of {@link #stop}: for the last responses, and for connections to close after
      * they were cut.
      */
-    private static final Duration LAST_WORD_LIMIT = Duration.ofMillis(500);
+    private static final Duration FINAL_RESPONSES_LIMIT = Duration.ofMillis(500);
 
     private static final Duration FORCED_STOP_LIMIT = Duration.ofSeconds(2);
 
@@ -123,19 +123,19 @@ public final class ClientPort {
                 port.bindGrpc(
                         urls,
                         content,
-                        httpApart ? null : new LazyPages(() -> content.get().http()));
+                        httpApart ? null : new LazyHandler(() -> content.get().http()));
             }
             for (EtcdUrl url : config.listenClientHttpUrls()) {
                 port.bindHttp(
                         url,
                         ConnectionLimit.Use.CLIENTS,
-                        new LazyPages(() -> content.get().http()));
+                        new LazyHandler(() -> content.get().http()));
             }
             for (EtcdUrl url : config.listenMetricsUrls()) {
                 port.bindHttp(
                         url,
                         ConnectionLimit.Use.OPERATION,
-                        new LazyPages(() -> content.get().metrics()));
+                        new LazyHandler(() -> content.get().metrics()));
             }
             return port;
         } catch (IOException e) {
@@ -224,8 +224,8 @@ public final class ClientPort {
     }
 
     /** The ALPN protocols of a TLS listener, the preferred one first. */
-    private static List<String> protocols(boolean withPages) {
-        if (!withPages) {
+    private static List<String> protocols(boolean withHttp) {
+        if (!withHttp) {
             return List.of(HTTP2);
         }
         // grpc-java's transport serves no pages over HTTP/2.
@@ -275,18 +275,18 @@ public final class ClientPort {
     /**
      * Stops the port.
      *
-     * @param lastWord runs if calls are still in flight after the grace period; the responses that it causes are still
+     * @param beforeCut runs if calls are still in flight after the grace period; the responses that it causes are still
      *     sent
      */
-    public void stop(Duration grace, Runnable lastWord) {
+    public void stop(Duration grace, Runnable beforeCut) {
         http.stopListening();
         for (GrpcListener server : servers) {
             server.drain();
         }
         http.closeConnections(grace);
         if (!await(grace)) {
-            lastWord.run();
-            await(LAST_WORD_LIMIT);
+            beforeCut.run();
+            await(FINAL_RESPONSES_LIMIT);
         }
         cutConnections();
     }

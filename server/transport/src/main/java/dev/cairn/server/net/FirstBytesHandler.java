@@ -29,7 +29,7 @@ final class FirstBytesHandler extends GatedDecoder {
 
     private final @Nullable Protocol http2;
     private final @Nullable Protocol http1;
-    private @Nullable EarlyQuestion early;
+    private @Nullable EarlyRequest early;
     private boolean decided;
 
     /** Adds the handlers of a protocol after the given context. They receive the bytes when that handler is removed. */
@@ -43,7 +43,7 @@ final class FirstBytesHandler extends GatedDecoder {
      *
      * @param beginning the first bytes of the connection
      */
-    record EarlyQuestion(byte[] beginning, Protocol protocol) {}
+    record EarlyRequest(byte[] beginning, Protocol protocol) {}
 
     /** A protocol that is null is not served. */
     FirstBytesHandler(ServingGate gate, Duration limit, @Nullable Protocol http2, @Nullable Protocol http1) {
@@ -56,7 +56,7 @@ final class FirstBytesHandler extends GatedDecoder {
             Duration limit,
             @Nullable Protocol http2,
             @Nullable Protocol http1,
-            @Nullable EarlyQuestion early) {
+            @Nullable EarlyRequest early) {
         super(gate, limit);
         this.early = early;
         this.http2 = http2;
@@ -91,14 +91,14 @@ final class FirstBytesHandler extends GatedDecoder {
     }
 
     private void decideEarly(ChannelHandlerContext ctx, ByteBuf in) {
-        EarlyQuestion question = early;
-        if (question == null) {
+        EarlyRequest request = early;
+        if (request == null) {
             return;
         }
         int available = in.readableBytes();
-        int same = samePrefix(in, available, question.beginning());
-        if (same == question.beginning().length) {
-            decide(ctx, in, question.protocol());
+        int same = samePrefix(in, available, request.beginning());
+        if (same == request.beginning().length) {
+            decide(ctx, in, request.protocol());
         } else if (same < available) {
             early = null;
             ctx.channel().config().setAutoRead(false);

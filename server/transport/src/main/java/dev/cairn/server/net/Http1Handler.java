@@ -1,9 +1,9 @@
 package dev.cairn.server.net;
 
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.HttpStream;
 import dev.cairn.server.http.StreamingBody;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -20,10 +20,10 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpHeadersFactor
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpResponse;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.FullHttpRequest;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.FullHttpResponse;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMessage;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMethod;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObjectAggregator;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponse;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpUtil;
@@ -78,7 +78,7 @@ final class Http1Handler extends ChannelDuplexHandler {
     private final HttpHandler handler;
     private final ArrayDeque<FullHttpRequest> waiting = new ArrayDeque<>();
     private boolean inWork;
-    private boolean lastAnswer;
+    private boolean lastResponse;
     private @Nullable ChannelPromise closing;
     private @Nullable Future<?> idleTimer;
 
@@ -119,7 +119,7 @@ final class Http1Handler extends ChannelDuplexHandler {
                 .addAfter(
                         name,
                         null,
-                        new StreamingRequestBodies(head -> handler.answersEarly(
+                        new StreamingRequestBodies(head -> handler.respondsEarly(
                                 HttpRequest.of(head.method().name(), head.uri(), headers(head), new byte[0]))));
         if (inParts != null) {
             after.pipeline().addAfter(name, null, inParts);
@@ -138,7 +138,7 @@ final class Http1Handler extends ChannelDuplexHandler {
         while (!waiting.isEmpty()) {
             waiting.poll().release();
         }
-        tellLost();
+        notifyLost();
         super.channelInactive(ctx);
     }
 
@@ -156,7 +156,7 @@ final class Http1Handler extends ChannelDuplexHandler {
         super.channelWritabilityChanged(ctx);
     }
 
-    private void tellLost() {
+    private void notifyLost() {
         Runnable task = lost;
         lost = null;
         stream = null;
@@ -179,7 +179,7 @@ final class Http1Handler extends ChannelDuplexHandler {
             ReferenceCountUtil.release(message);
             return;
         }
-        if (lastAnswer) {
+        if (lastResponse) {
             request.release();
             return;
         }
@@ -202,7 +202,7 @@ final class Http1Handler extends ChannelDuplexHandler {
         boolean keepAlive;
         boolean head = request.method().equals(HttpMethod.HEAD);
         HttpVersion version = request.protocolVersion();
-        HttpAnswer refused = refusal(request);
+        HttpResponse refused = refusal(request);
         arriving = request instanceof StreamingRequest open ? open : null;
         if (arriving != null) {
             ctx.channel().config().setAutoRead(true);
@@ -221,19 +221,19 @@ final class Http1Handler extends ChannelDuplexHandler {
             request.release();
         }
         if (refused != null) {
-            answer(ctx, refused, version, false, head);
+            respond(ctx, refused, version, false, head);
             return;
         }
-        PageAnswers.ask(handler, decoded, ctx.executor(), answer -> answer(ctx, answer, version, keepAlive, head));
+        HttpExchanges.handle(handler, decoded, ctx.executor(), reply -> respond(ctx, reply, version, keepAlive, head));
     }
 
-    private static @Nullable HttpAnswer refusal(FullHttpRequest request) {
+    private static @Nullable HttpResponse refusal(FullHttpRequest request) {
         if (request.decoderResult().isFailure()) {
-            return HttpAnswer.text(400, "400 Bad Request");
+            return HttpResponse.text(400, "400 Bad Request");
         }
         if (request.protocolVersion().equals(HttpVersion.HTTP_1_1)
                 && !request.headers().contains("host")) {
-            return HttpAnswer.text(400, "400 Bad Request: missing required Host header");
+            return HttpResponse.text(400, "400 Bad Request: missing required Host header");
         }
         return null;
     }
@@ -248,53 +248,53 @@ final class Http1Handler extends ChannelDuplexHandler {
         return headers;
     }
 
-    private void answer(
-            ChannelHandlerContext ctx, HttpAnswer answer, HttpVersion version, boolean keepAlive, boolean head) {
-        if (answer.stream() != null) {
-            begin(ctx, answer, answer.stream(), version, keepAlive);
+    private void respond(
+            ChannelHandlerContext ctx, HttpResponse reply, HttpVersion version, boolean keepAlive, boolean head) {
+        if (reply.stream() != null) {
+            begin(ctx, reply, reply.stream(), version, keepAlive);
             return;
         }
         inWork = false;
         lost = null;
         FullHttpResponse response = new DefaultFullHttpResponse(
                 version,
-                HttpResponseStatus.valueOf(answer.status()),
-                head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(answer.body()),
+                HttpResponseStatus.valueOf(reply.status()),
+                head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(reply.body()),
                 DefaultHttpHeadersFactory.headersFactory().withValidation(false),
                 DefaultHttpHeadersFactory.trailersFactory());
-        boolean close = !keepAlive || closing != null || answer.isLast();
-        addHeaders(response, answer);
-        response.headers().add("Content-Length", answer.body().length);
-        if (!answer.isLast()) {
+        boolean close = !keepAlive || closing != null || reply.isLast();
+        addHeaders(response, reply);
+        response.headers().add("Content-Length", reply.body().length);
+        if (!reply.isLast()) {
             addConnection(response, version, close);
         }
         sendLast(ctx, response, close);
     }
 
-    private static void addHeaders(HttpResponse response, HttpAnswer answer) {
-        for (Map.Entry<String, String> header : answer.headers().entrySet()) {
-            response.headers().add(header.getKey(), header.getValue());
+    private static void addHeaders(HttpMessage head, HttpResponse reply) {
+        for (Map.Entry<String, String> header : reply.headers().entrySet()) {
+            head.headers().add(header.getKey(), header.getValue());
         }
-        response.headers().add("Date", PageAnswers.date());
+        head.headers().add("Date", HttpExchanges.date());
     }
 
-    private static void addConnection(HttpResponse response, HttpVersion version, boolean close) {
+    private static void addConnection(HttpMessage head, HttpVersion version, boolean close) {
         if (close && version.equals(HttpVersion.HTTP_1_1)) {
-            response.headers().add("Connection", "close");
+            head.headers().add("Connection", "close");
         } else if (!close && version.equals(HttpVersion.HTTP_1_0)) {
-            response.headers().add("Connection", "keep-alive");
+            head.headers().add("Connection", "keep-alive");
         }
     }
 
     /** Sends a response, or its end, and continues with the next request. */
     private void sendLast(ChannelHandlerContext ctx, HttpObject end, boolean close) {
-        StreamingRequest answered = arriving;
+        StreamingRequest responded = arriving;
         arriving = null;
-        if (answered != null) {
-            answered.giveUp();
+        if (responded != null) {
+            responded.giveUp();
         }
         if (close) {
-            lastAnswer = true;
+            lastResponse = true;
             var written = ctx.writeAndFlush(end);
             ChannelPromise promise = closing;
             if (promise == null) {
@@ -315,25 +315,25 @@ final class Http1Handler extends ChannelDuplexHandler {
     }
 
     private void begin(
-            ChannelHandlerContext ctx, HttpAnswer answer, HttpStream body, HttpVersion version, boolean keepAlive) {
+            ChannelHandlerContext ctx, HttpResponse reply, HttpStream body, HttpVersion version, boolean keepAlive) {
         if (closing != null || !ctx.channel().isActive()) {
-            tellLost();
+            notifyLost();
             ChannelPromise promise = closing;
             closing = null;
             ctx.close(promise == null ? ctx.newPromise() : promise);
             return;
         }
         stream = body;
-        if (answer.isWebSocket()) {
-            becomeWebSocket(ctx, answer);
+        if (reply.isWebSocket()) {
+            becomeWebSocket(ctx, reply);
         } else {
             boolean chunked = version.equals(HttpVersion.HTTP_1_1);
             boolean close = !keepAlive || !chunked;
-            HttpResponse response = new DefaultHttpResponse(
+            DefaultHttpResponse response = new DefaultHttpResponse(
                     version,
-                    HttpResponseStatus.valueOf(answer.status()),
+                    HttpResponseStatus.valueOf(reply.status()),
                     DefaultHttpHeadersFactory.headersFactory().withValidation(false));
-            addHeaders(response, answer);
+            addHeaders(response, reply);
             if (chunked) {
                 response.headers().add("Transfer-Encoding", "chunked");
             }
@@ -343,17 +343,17 @@ final class Http1Handler extends ChannelDuplexHandler {
         }
     }
 
-    private void becomeWebSocket(ChannelHandlerContext ctx, HttpAnswer answer) {
+    private void becomeWebSocket(ChannelHandlerContext ctx, HttpResponse reply) {
         if (!waiting.isEmpty()) {
             // Data that arrived before the upgrade was answered has been decoded as requests.
             ctx.close();
             return;
         }
-        HttpResponse response = new DefaultHttpResponse(
+        DefaultHttpResponse response = new DefaultHttpResponse(
                 HttpVersion.HTTP_1_1,
                 HttpResponseStatus.SWITCHING_PROTOCOLS,
                 DefaultHttpHeadersFactory.headersFactory().withValidation(false));
-        answer.headers().forEach((name, value) -> response.headers().add(name, value));
+        reply.headers().forEach((name, value) -> response.headers().add(name, value));
         ctx.writeAndFlush(response);
         webSocket = true;
         ctx.pipeline().remove(HttpObjectAggregator.class);
@@ -372,7 +372,7 @@ final class Http1Handler extends ChannelDuplexHandler {
         if (frame instanceof PingWebSocketFrame) {
             ctx.writeAndFlush(new PongWebSocketFrame(frame.content().retain()));
         } else if (frame instanceof CloseWebSocketFrame end) {
-            tellLost();
+            notifyLost();
             int code = end.statusCode();
             ctx.writeAndFlush(code < 0 ? new CloseWebSocketFrame() : new CloseWebSocketFrame(code, ""))
                     .addListener(ChannelFutureListener.CLOSE);
@@ -539,7 +539,7 @@ final class Http1Handler extends ChannelDuplexHandler {
     @Override
     public void close(ChannelHandlerContext ctx, ChannelPromise promise) throws Exception {
         if (stream != null || webSocket) {
-            tellLost();
+            notifyLost();
             super.close(ctx, promise);
             return;
         }

@@ -1,10 +1,10 @@
 package dev.cairn.server.net;
 
 import dev.cairn.http2.HttpRequestHandler;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.HttpStream;
 import dev.cairn.server.http.StreamingBody;
 import io.grpc.Attributes;
@@ -36,37 +36,38 @@ final class Http2RequestHandler implements HttpRequestHandler {
     }
 
     @Override
-    public boolean answersEarly(Request head) {
-        return handler.answersEarly(asked(head, null));
+    public boolean respondsEarly(Request head) {
+        return handler.respondsEarly(convert(head, null));
     }
 
-    private static HttpRequest asked(Request request, @Nullable HttpConnection connection) {
+    private static HttpRequest convert(Request request, @Nullable HttpConnection connection) {
         return HttpRequest.of(request.method(), request.target(), request.headers(), request.body(), true, connection);
     }
 
     @Override
-    public void answer(Request request, Response response) {
-        HttpRequest asked = asked(request, new Connection(request.connection(), response));
-        PageAnswers.ask(handler, asked, response.eventLoop(), answer -> send(answer, response, request.method()));
+    public void respond(Request request, Response response) {
+        HttpRequest converted = convert(request, new Connection(request.connection(), response));
+        HttpExchanges.handle(
+                handler, converted, response.eventLoop(), reply -> send(reply, response, request.method()));
     }
 
-    private static void send(HttpAnswer answer, Response response, String method) {
+    private static void send(HttpResponse reply, Response response, String method) {
         Map<String, String> headers = new TreeMap<>();
-        answer.headers().forEach((name, value) -> headers.put(name.toLowerCase(Locale.ROOT), value));
+        reply.headers().forEach((name, value) -> headers.put(name.toLowerCase(Locale.ROOT), value));
         // HTTP/2 does not allow this header.
         headers.remove("connection");
-        headers.put("date", PageAnswers.date());
-        HttpStream stream = answer.stream();
+        headers.put("date", HttpExchanges.date());
+        HttpStream stream = reply.stream();
         if (stream != null) {
-            response.begin(answer.status(), headers);
+            response.begin(reply.status(), headers);
             response.whenWritable(stream::onWritable);
             stream.begin(new Parts(response));
             return;
         }
-        headers.put("content-length", Integer.toString(answer.body().length));
-        response.begin(answer.status(), headers);
+        headers.put("content-length", Integer.toString(reply.body().length));
+        response.begin(reply.status(), headers);
         if (!method.equals(HEAD)) {
-            response.write(answer.body());
+            response.write(reply.body());
         }
         response.complete();
     }

@@ -1,8 +1,8 @@
 package dev.cairn.server.net;
 
 import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.tls.CertificateAddress;
 import dev.cairn.server.tls.ServerTls;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -45,12 +45,12 @@ public final class HttpListeners {
      * The response to GET /members during bootstrap. New members ask each other whether a cluster already exists. If
      * they start at the same time, each would otherwise wait for the other members until its time limit.
      */
-    private static final FirstBytesHandler.EarlyQuestion FOUNDING = new FirstBytesHandler.EarlyQuestion(
+    private static final FirstBytesHandler.EarlyRequest FOUNDING = new FirstBytesHandler.EarlyRequest(
             "GET /members HTTP/1.".getBytes(StandardCharsets.US_ASCII),
             after -> Http1Handler.install(
                     after,
                     request -> CompletableFuture.completedFuture(
-                            HttpAnswer.plain(503, "no cluster yet: the member is bootstrapping\n")
+                            HttpResponse.plain(503, "no cluster yet: the member is bootstrapping\n")
                                     .asLast()),
                     0));
 
@@ -141,7 +141,7 @@ public final class HttpListeners {
             int bodyBytesMax,
             @Nullable UnaryOperator<ChannelHandler> front,
             Supplier<@Nullable ChannelHandler> inParts,
-            FirstBytesHandler.@Nullable EarlyQuestion early)
+            FirstBytesHandler.@Nullable EarlyRequest early)
             throws IOException {
         Map<ChannelOption<?>, Object> options = ListeningSocket.options(url, loops, reusePort);
         Channel listener = ListeningSocket.open(url, use, loops, options, channel -> {

@@ -26,7 +26,7 @@ final class OncePerPoll implements Runnable {
     public void run() {
         for (OfLoop loop : loops) {
             if (loop.executor.inEventLoop()) {
-                loop.ask();
+                loop.schedule();
                 return;
             }
         }
@@ -42,7 +42,7 @@ final class OncePerPoll implements Runnable {
             this.executor = executor;
         }
 
-        void ask() {
+        void schedule() {
             if (submitted) {
                 return;
             }

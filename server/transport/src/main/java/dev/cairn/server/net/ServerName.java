@@ -31,7 +31,7 @@ final class ServerName {
     private ServerName() {}
 
     /** Checks the first bytes of a connection without consuming them. */
-    static Kind look(ByteBuf in) {
+    static Kind inspect(ByteBuf in) {
         int start = in.readerIndex();
         if (in.readableBytes() < RECORD_HEAD_BYTES) {
             return in.isReadable() && in.getByte(start) != HANDSHAKE ? Kind.USUAL : Kind.UNKNOWN;

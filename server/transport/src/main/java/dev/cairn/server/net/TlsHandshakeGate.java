@@ -111,7 +111,7 @@ final class TlsHandshakeGate extends GatedDecoder {
             ctx.channel().config().setAutoRead(false);
             return;
         }
-        switch (ServerName.look(in)) {
+        switch (ServerName.inspect(in)) {
             case UNKNOWN -> {
                 // Wait for more bytes.
             }
@@ -127,13 +127,13 @@ final class TlsHandshakeGate extends GatedDecoder {
     private void install(ChannelHandlerContext ctx, SSLEngine engine) {
         SslHandler tls = new SslHandler(engine, false, handshakes) {
             @Override
-            public void exceptionCaught(ChannelHandlerContext own, Throwable cause) throws Exception {
+            public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
                 if (handshakeFuture().isSuccess()) {
-                    super.exceptionCaught(own, cause);
+                    super.exceptionCaught(context, cause);
                 } else {
                     // The listener of the handshake logs the reason. The following handlers do not know the connection
                     // yet.
-                    own.close();
+                    context.close();
                 }
             }
         };

@@ -1,7 +1,7 @@
 /**
  * Profiling pages for operators: the equivalents of Go's profiles under {@code /debug/pprof/}.
  *
- * <p>Read first: {@link dev.cairn.server.profile.ProfilePages}. Threading: handlers run on event loops and pass slow
+ * <p>Read first: {@link dev.cairn.server.profile.ProfileHandlers}. Threading: handlers run on event loops and pass slow
  * work to a separate thread. At most one recording is made at a time.
  */
 @NullMarked

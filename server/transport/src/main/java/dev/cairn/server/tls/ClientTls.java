@@ -32,14 +32,14 @@ public final class ClientTls {
         checkUrls(config, given || automatic);
         if (automatic) {
             // As in etcd, the options for authorities and names of client certificates do not apply here.
-            SelfSignedCertificate own = selfSigned(config);
-            own.makeIfMissing(hosts(config), config.selfSignedCertValidityYears());
+            SelfSignedCertificate generated = selfSigned(config);
+            generated.makeIfMissing(hosts(config), config.selfSignedCertValidityYears());
             if (!anyTls(config)) {
                 return null;
             }
             return open(new TlsSettings(
-                    new TlsSettings.Named("auto-tls", own.certificateFile()),
-                    new TlsSettings.Named("auto-tls", own.keyFile()),
+                    new TlsSettings.Named("auto-tls", generated.certificateFile()),
+                    new TlsSettings.Named("auto-tls", generated.keyFile()),
                     null,
                     null,
                     false,

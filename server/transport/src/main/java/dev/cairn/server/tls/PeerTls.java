@@ -45,13 +45,13 @@ public final class PeerTls {
         if (automatic) {
             // As in etcd, the options for authorities and names of certificates do not apply here, and no certificate
             // is verified.
-            SelfSignedCertificate own =
+            SelfSignedCertificate generated =
                     new SelfSignedCertificate(config.dataDir().resolve("fixtures/peer"));
-            own.makeIfMissing(hosts(config), config.selfSignedCertValidityYears());
+            generated.makeIfMissing(hosts(config), config.selfSignedCertValidityYears());
             TlsSettings settings = settings(
                     config,
-                    new TlsSettings.Named("peer-auto-tls", own.certificateFile()),
-                    new TlsSettings.Named("peer-auto-tls-key", own.keyFile()),
+                    new TlsSettings.Named("peer-auto-tls", generated.certificateFile()),
+                    new TlsSettings.Named("peer-auto-tls-key", generated.keyFile()),
                     null,
                     null,
                     false,

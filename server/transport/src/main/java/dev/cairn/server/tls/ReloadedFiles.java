@@ -19,31 +19,31 @@ final class ReloadedFiles<T> {
     private static final Logger LOG = LoggerFactory.getLogger(ReloadedFiles.class);
 
     /** Creates the object from the contents of the files, in the order of their names. */
-    interface Maker<T> {
-        T make(List<TlsFile> files) throws TlsException;
+    interface Loader<T> {
+        T load(List<TlsFile> files) throws TlsException;
     }
 
-    private record Made<T>(List<TlsFile> files, T of) {}
+    private record Loaded<T>(List<TlsFile> files, T of) {}
 
     private final List<TlsSettings.Named> names;
-    private final Maker<T> maker;
+    private final Loader<T> maker;
     private final ReentrantLock making = new ReentrantLock();
     private volatile FileStamps stamps;
-    private volatile @Nullable Made<T> made;
+    private volatile @Nullable Loaded<T> loaded;
 
     /** @throws TlsException what is wrong, and with which file */
-    ReloadedFiles(List<TlsSettings.Named> names, Maker<T> maker) throws TlsException {
+    ReloadedFiles(List<TlsSettings.Named> names, Loader<T> maker) throws TlsException {
         this.names = names;
         this.maker = maker;
         this.stamps = stamps();
         if (!names.isEmpty()) {
-            make(TlsFile.readAll(names));
+            load(TlsFile.readAll(names));
         }
     }
 
-    private T make(List<TlsFile> files) throws TlsException {
-        T of = maker.make(files);
-        made = new Made<>(files, of);
+    private T load(List<TlsFile> files) throws TlsException {
+        T of = maker.load(files);
+        loaded = new Loaded<>(files, of);
         return of;
     }
 
@@ -52,14 +52,14 @@ final class ReloadedFiles<T> {
      * receive the previous one.
      */
     T current() {
-        Made<T> before = made;
+        Loaded<T> before = loaded;
         if (before == null) {
             return ofNothing();
         }
         FileStamps now = stamps();
         if (!stamps.covers(now) && making.tryLock()) {
             try {
-                makeAnew();
+                reload();
             } catch (TlsException e) {
                 if (!stamps.sameAs(now)) {
                     LOG.atWarn()
@@ -72,14 +72,14 @@ final class ReloadedFiles<T> {
                 making.unlock();
             }
         }
-        return Objects.requireNonNull(made).of();
+        return Objects.requireNonNull(loaded).of();
     }
 
     private T ofNothing() {
         making.lock();
         try {
-            Made<T> before = made;
-            return before != null ? before.of() : make(List.of());
+            Loaded<T> before = loaded;
+            return before != null ? before.of() : load(List.of());
         } catch (TlsException e) {
             throw new IllegalStateException(e);
         } finally {
@@ -87,12 +87,12 @@ final class ReloadedFiles<T> {
         }
     }
 
-    private void makeAnew() throws TlsException {
+    private void reload() throws TlsException {
         List<TlsFile> files = TlsFile.readAll(names);
-        if (TlsFile.same(files, Objects.requireNonNull(made).files())) {
+        if (TlsFile.same(files, Objects.requireNonNull(loaded).files())) {
             return;
         }
-        make(files);
+        load(files);
         LOG.atInfo()
                 .setMessage("reloaded TLS files")
                 .addKeyValue(

@@ -9,8 +9,8 @@ import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import dev.cairn.testing.Seed;
 import io.grpc.Metadata;
@@ -144,7 +144,7 @@ class GatewayFuzzTest {
             assertThat(e.getMessage()).startsWith("proto: ");
             return;
         }
-        assertThat(reader.read(MessageWriter.answer(read), prototype)).isEqualTo(read);
+        assertThat(reader.read(MessageWriter.response(read), prototype)).isEqualTo(read);
     }
 
     @Test
@@ -189,7 +189,7 @@ class GatewayFuzzTest {
             }
             String method =
                     List.of("GET", "POST", "PUT", "OPTIONS", text(random)).get(random.nextInt(5));
-            HttpAnswer answer = router.handle(HttpRequest.of(method, path(random), headers, body(random)))
+            HttpResponse answer = router.handle(HttpRequest.of(method, path(random), headers, body(random)))
                     .toCompletableFuture()
                     .get(1, TimeUnit.SECONDS);
             assertThat(answer.status()).isIn(200, 301, 307, 400, 404, 405, 501);

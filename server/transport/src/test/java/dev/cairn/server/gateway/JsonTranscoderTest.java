@@ -144,7 +144,7 @@ class JsonTranscoderTest {
         List<Message> types = responses();
         for (int i = 0; i < MESSAGES; i++) {
             Message message = random(types.get(random.nextInt(types.size())), random, 0);
-            String whole = "<" + new String(MessageWriter.answer(message), UTF_8) + ">";
+            String whole = "<" + new String(MessageWriter.response(message), UTF_8) + ">";
             try {
                 boolean same = whole.equals(transcode(message.getDefaultInstanceForType(), message.toByteArray()))
                         && whole.equals(transcode(message.getDefaultInstanceForType(), listsLast(message)));

@@ -72,7 +72,7 @@ class MessageReaderTest {
                 .setLease(Long.MIN_VALUE)
                 .setPrevKv(true)
                 .build();
-        assertThat(reader.read(MessageWriter.answer(put), PutRequest.getDefaultInstance()))
+        assertThat(reader.read(MessageWriter.response(put), PutRequest.getDefaultInstance()))
                 .isEqualTo(put);
     }
 

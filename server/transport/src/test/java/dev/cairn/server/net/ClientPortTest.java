@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import dev.cairn.testing.Ports;
 import io.grpc.CallOptions;
@@ -61,17 +61,17 @@ class ClientPortTest {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final EventLoops loops = EventLoops.open();
     private final Router router = Router.plain();
-    private final CompletableFuture<HttpAnswer> slow = new CompletableFuture<>();
+    private final CompletableFuture<HttpResponse> slow = new CompletableFuture<>();
 
     @TempDir
     Path directory;
 
     ClientPortTest() {
-        router.get("/hello", request -> CompletableFuture.completedFuture(HttpAnswer.text(200, "hello")));
+        router.get("/hello", request -> CompletableFuture.completedFuture(HttpResponse.text(200, "hello")));
         router.any(
                 "/echo",
                 request -> CompletableFuture.completedFuture(
-                        HttpAnswer.of(200, "application/octet-stream", request.body())));
+                        HttpResponse.of(200, "application/octet-stream", request.body())));
         router.get("/slow", request -> slow);
         router.get("/fails", request -> CompletableFuture.failedFuture(new IllegalStateException("on purpose")));
     }
@@ -102,7 +102,7 @@ class ClientPortTest {
 
     private ClientPort bind(ServerConfig config, Duration limit, List<ServerInterceptor> interceptors)
             throws IOException {
-        HttpHandler metrics = request -> CompletableFuture.completedFuture(HttpAnswer.text(200, "metrics"));
+        HttpHandler metrics = request -> CompletableFuture.completedFuture(HttpResponse.text(200, "metrics"));
         ServerStreamTracer.Factory untraced = new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
@@ -339,7 +339,7 @@ class ClientPortTest {
             // Idle connections that were opened later have been closed, so the limit has passed for this one too.
             assertThat(exchange(port, "")).isEmpty();
             assertThat(exchange(port, "")).isEmpty();
-            slow.complete(HttpAnswer.text(200, "late"));
+            slow.complete(HttpResponse.text(200, "late"));
             assertThat(readUntil(socket.getInputStream(), "late")).startsWith("HTTP/1.1 200 OK\r\n");
         }
     }
@@ -355,7 +355,7 @@ class ClientPortTest {
                         "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
             }
             socket.getOutputStream().write(bytes(requests.toString()));
-            slow.complete(HttpAnswer.text(200, "slow"));
+            slow.complete(HttpResponse.text(200, "slow"));
             String answers = readUntil(socket.getInputStream(), "body-49");
             int at = answers.indexOf("\r\n\r\nslow");
             assertThat(at).isPositive();
@@ -533,7 +533,7 @@ class ClientPortTest {
             CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> port.stop(Duration.ofSeconds(20)));
             awaitRefused(port(port, 0));
             assertThat(stopped).isNotCompleted();
-            slow.complete(HttpAnswer.text(200, "last words"));
+            slow.complete(HttpResponse.text(200, "last words"));
             String answer = readUntil(socket.getInputStream(), "last words");
             assertThat(answer).endsWith("last words");
             assertThat(socket.getInputStream().read()).isEqualTo(-1);

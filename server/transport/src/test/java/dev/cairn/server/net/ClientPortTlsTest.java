@@ -7,7 +7,7 @@ import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
@@ -98,7 +98,7 @@ class ClientPortTlsTest {
         ServerConfig config = ((Outcome.Start) outcome).config();
         // The host check is enabled, so a successful response shows that it does not apply to TLS.
         Router router = Router.guarded(List.of("*"), List.of("only.example.com"));
-        router.get("/hello", request -> CompletableFuture.completedFuture(HttpAnswer.text(200, "hello")));
+        router.get("/hello", request -> CompletableFuture.completedFuture(HttpResponse.text(200, "hello")));
         ServerStreamTracer.Factory untraced = new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {

@@ -3,8 +3,8 @@ package dev.cairn.server.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.HttpStream;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -73,8 +73,8 @@ class Http1StreamTest {
             Objects.requireNonNull(received.connection()).whenLost(() -> lost.complete(true));
             return CompletableFuture.completedFuture(
                     received.path().equals("/parts")
-                            ? HttpAnswer.streamed(200, new Parts(parts))
-                            : HttpAnswer.text(200, "other"));
+                            ? HttpResponse.streamed(200, new Parts(parts))
+                            : HttpResponse.text(200, "other"));
         };
         int port = ((InetSocketAddress) listeners.bind(url(), page, 1000)).getPort();
         listeners.serve();

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
+import dev.cairn.server.http.HttpResponse;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import java.io.IOException;
@@ -54,7 +54,7 @@ class SlowClientsTest {
                         "--listen-metrics-urls=http://127.0.0.1:0"),
                 Map.of());
         ServerConfig config = ((Outcome.Start) outcome).config();
-        HttpHandler pages = request -> CompletableFuture.completedFuture(HttpAnswer.text(200, "page"));
+        HttpHandler pages = request -> CompletableFuture.completedFuture(HttpResponse.text(200, "page"));
         ServerStreamTracer.Factory untraced = new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {

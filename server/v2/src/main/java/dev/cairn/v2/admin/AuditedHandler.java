@@ -5,10 +5,10 @@ import dev.cairn.mvcc.KeyRange;
 import dev.cairn.server.audit.AuditLog;
 import dev.cairn.server.audit.AuditRecord;
 import dev.cairn.server.config.AuditSettings;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.rpc.AuditInterceptor;
 import java.util.List;
 import java.util.Locale;
@@ -18,12 +18,12 @@ import java.util.concurrent.CompletionStage;
 /** Records the requests of the v2 API in the audit, each with its path as the key. Thread-safe. */
 public record AuditedHandler(HttpHandler pages, Requesters requesters, AuditLog audit) implements HttpHandler {
     @Override
-    public boolean answersEarly(HttpRequest head) {
-        return pages.answersEarly(head);
+    public boolean respondsEarly(HttpRequest head) {
+        return pages.respondsEarly(head);
     }
 
     @Override
-    public CompletionStage<HttpAnswer> handle(HttpRequest request) {
+    public CompletionStage<HttpResponse> handle(HttpRequest request) {
         HttpConnection connection = request.connection();
         if (connection == null || !request.path().startsWith("/v2/")) {
             return pages.handle(request);
@@ -42,21 +42,21 @@ public record AuditedHandler(HttpHandler pages, Requesters requesters, AuditLog 
                         connection.eventLoop());
     }
 
-    private CompletionStage<HttpAnswer> handle(
+    private CompletionStage<HttpResponse> handle(
             HttpRequest request, HttpConnection connection, AuditRecord.Client client) {
         AuditRecord.Action action = actionOf(request);
         if (audit.isBlocked() && audit.records(client, action)) {
             return CompletableFuture.completedFuture(Replies.refusal(503, AuditInterceptor.BLOCKED));
         }
-        CompletionStage<HttpAnswer> answered = pages.handle(request);
+        CompletionStage<HttpResponse> responded = pages.handle(request);
         CompletableFuture<Void> recorded = new CompletableFuture<>();
-        answered.whenComplete((answer, failure) -> {
-            String outcome = "HTTP " + (answer == null ? 500 : answer.status());
+        responded.whenComplete((response, failure) -> {
+            String outcome = "HTTP " + (response == null ? 500 : response.status());
             audit.add(
                     new AuditRecord(System.currentTimeMillis(), client, action, outcome, 0, false),
                     () -> recorded.complete(null));
         });
-        return recorded.thenComposeAsync(done -> answered, connection.eventLoop());
+        return recorded.thenComposeAsync(done -> responded, connection.eventLoop());
     }
 
     private static AuditRecord.Action actionOf(HttpRequest request) {

@@ -2,8 +2,8 @@ package dev.cairn.v2.admin;
 
 import dev.cairn.json.JsonWriter;
 import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +18,7 @@ final class AuthHandlers {
     private static final String USERS = AUTH + "/users";
     private static final String ROLES = AUTH + "/roles";
     private static final String[] METHODS = {"GET", "PUT", "DELETE"};
-    private static final HttpAnswer INVALID_JSON = Replies.refusal(400, "Invalid JSON in request body.");
+    private static final HttpResponse INVALID_JSON = Replies.refusal(400, "Invalid JSON in request body.");
 
     private final long clusterId;
     private final Requesters requesters;
@@ -43,31 +43,31 @@ final class AuthHandlers {
     }
 
     private interface Work {
-        CompletionStage<HttpAnswer> of(Requester who);
+        CompletionStage<HttpResponse> of(Requester who);
     }
 
     private interface NamedWork {
-        CompletionStage<HttpAnswer> of(HttpRequest request, String name, Requester who);
+        CompletionStage<HttpResponse> of(HttpRequest request, String name, Requester who);
     }
 
     private interface Listing {
-        HttpAnswer list();
+        HttpResponse list();
     }
 
-    private CompletionStage<HttpAnswer> guarded(HttpRequest request, Work work, String... methods) {
-        HttpAnswer refused = Replies.refuseMethod(request, methods);
+    private CompletionStage<HttpResponse> guarded(HttpRequest request, Work work, String... methods) {
+        HttpResponse refused = Replies.refuseMethod(request, methods);
         return refused == null ? requesters.ifRoot(request, who -> withCluster(work.of(who))) : now(refused);
     }
 
-    private CompletionStage<HttpAnswer> withCluster(CompletionStage<HttpAnswer> answer) {
-        return answer.thenApply(sent -> Replies.withCluster(sent, clusterId));
+    private CompletionStage<HttpResponse> withCluster(CompletionStage<HttpResponse> response) {
+        return response.thenApply(sent -> Replies.withCluster(sent, clusterId));
     }
 
-    private static CompletionStage<HttpAnswer> now(HttpAnswer answer) {
-        return CompletableFuture.completedFuture(answer);
+    private static CompletionStage<HttpResponse> now(HttpResponse response) {
+        return CompletableFuture.completedFuture(response);
     }
 
-    private CompletionStage<HttpAnswer> below(String prefix, HttpRequest request, Listing listing, NamedWork work) {
+    private CompletionStage<HttpResponse> below(String prefix, HttpRequest request, Listing listing, NamedWork work) {
         String name = request.path().substring(prefix.length() + 1);
         if (name.endsWith("/")) {
             name = name.substring(0, name.length() - 1);
@@ -82,7 +82,7 @@ final class AuthHandlers {
         return guarded(request, who -> work.of(request, checked, who), METHODS);
     }
 
-    private CompletionStage<HttpAnswer> enable(HttpRequest request) {
+    private CompletionStage<HttpResponse> enable(HttpRequest request) {
         if (request.method().equals("GET")) {
             return withCluster(now(Replies.value(
                     200,
@@ -98,7 +98,7 @@ final class AuthHandlers {
                 METHODS);
     }
 
-    private HttpAnswer allUsers() {
+    private HttpResponse allUsers() {
         AuthView view = changes.view();
         List<String> shown = new ArrayList<>();
         for (String name : view.users()) {
@@ -116,7 +116,7 @@ final class AuthHandlers {
         return Replies.value(200, json.endObject().toString());
     }
 
-    private HttpAnswer allRoles() {
+    private HttpResponse allRoles() {
         AuthView view = changes.view();
         JsonWriter json = new JsonWriter().beginObject();
         array(json.name("roles"), rolesJson(view, view.roles()));
@@ -150,7 +150,7 @@ final class AuthHandlers {
         return access == null ? null : RoleRecord.of(name, access).json();
     }
 
-    private CompletionStage<HttpAnswer> user(HttpRequest request, String name, Requester who) {
+    private CompletionStage<HttpResponse> user(HttpRequest request, String name, Requester who) {
         switch (request.method()) {
             case "GET" -> {
                 AuthView view = changes.view();
@@ -161,14 +161,14 @@ final class AuthHandlers {
                                 : Replies.value(200, userWithRoles(view, name, held)));
             }
             case "PUT" -> {
-                UserRecord asked;
+                UserRecord requested;
                 try {
-                    asked = UserRecord.decode(JsonBody.parse(Replies.body(request), ""));
+                    requested = UserRecord.decode(JsonBody.parse(Replies.body(request), ""));
                 } catch (ConfigException e) {
                     return now(INVALID_JSON);
                 }
-                return asked.user().equals(name)
-                        ? changes.carryOut(who, view -> users.put(view, asked))
+                return requested.user().equals(name)
+                        ? changes.carryOut(who, view -> users.put(view, requested))
                         : now(Replies.refusal(400, "User JSON name does not match the name in the URL"));
             }
             default -> {
@@ -177,21 +177,21 @@ final class AuthHandlers {
         }
     }
 
-    private CompletionStage<HttpAnswer> role(HttpRequest request, String name, Requester who) {
+    private CompletionStage<HttpResponse> role(HttpRequest request, String name, Requester who) {
         switch (request.method()) {
             case "GET" -> {
                 String json = roleJson(changes.view(), name);
                 return now(json == null ? Replies.refusal(UserPlans.noSuchRole(name)) : Replies.value(200, json));
             }
             case "PUT" -> {
-                RoleRecord asked;
+                RoleRecord requested;
                 try {
-                    asked = RoleRecord.decode(JsonBody.parse(Replies.body(request), ""));
+                    requested = RoleRecord.decode(JsonBody.parse(Replies.body(request), ""));
                 } catch (ConfigException e) {
                     return now(INVALID_JSON);
                 }
-                return asked.role().equals(name)
-                        ? changes.carryOut(who, view -> roles.put(view, asked))
+                return requested.role().equals(name)
+                        ? changes.carryOut(who, view -> roles.put(view, requested))
                         : now(Replies.refusal(400, "Role JSON name does not match the name in the URL"));
             }
             default -> {

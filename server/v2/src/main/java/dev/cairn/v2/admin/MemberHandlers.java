@@ -5,8 +5,8 @@ import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.config.ConfigException;
 import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
@@ -50,16 +50,16 @@ final class MemberHandlers {
         router.any(MACHINES, this::machines);
     }
 
-    private CompletionStage<HttpAnswer> machines(HttpRequest request) {
-        HttpAnswer refused = Replies.refuseMethod(request, "GET", "HEAD");
+    private CompletionStage<HttpResponse> machines(HttpRequest request) {
+        HttpResponse refused = Replies.refuseMethod(request, "GET", "HEAD");
         List<String> urls = new ArrayList<>(cluster.view().clientUrls());
         Collections.sort(urls);
         return CompletableFuture.completedFuture(
-                refused == null ? HttpAnswer.text(200, String.join(", ", urls)) : refused);
+                refused == null ? HttpResponse.text(200, String.join(", ", urls)) : refused);
     }
 
-    private CompletionStage<HttpAnswer> members(HttpRequest request) {
-        HttpAnswer refused = Replies.refuseMethod(request, METHODS);
+    private CompletionStage<HttpResponse> members(HttpRequest request) {
+        HttpResponse refused = Replies.refuseMethod(request, METHODS);
         if (refused != null) {
             return CompletableFuture.completedFuture(refused);
         }
@@ -69,11 +69,11 @@ final class MemberHandlers {
         return requesters.ifRoot(request, who -> change(request).thenApply(this::withCluster));
     }
 
-    private HttpAnswer withCluster(HttpAnswer answer) {
-        return Replies.withCluster(answer, cluster.identity().clusterId());
+    private HttpResponse withCluster(HttpResponse response) {
+        return Replies.withCluster(response, cluster.identity().clusterId());
     }
 
-    private HttpAnswer read(HttpRequest request) {
+    private HttpResponse read(HttpRequest request) {
         switch (Replies.below(MEMBERS, request.path())) {
             case "" -> {
                 JsonWriter json = new JsonWriter().beginObject().name("members").beginArray();
@@ -90,37 +90,37 @@ final class MemberHandlers {
         }
     }
 
-    private CompletionStage<HttpAnswer> change(HttpRequest request) {
-        CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+    private CompletionStage<HttpResponse> change(HttpRequest request) {
+        CompletableFuture<HttpResponse> response = new CompletableFuture<>();
         if (request.method().equals("POST")) {
-            add(request, answer);
-            return answer;
+            add(request, response);
+            return response;
         }
         String text = Replies.below(MEMBERS, request.path());
         if (text.isEmpty()) {
-            answer.complete(HttpAnswer.plain(405, "Method Not Allowed\n"));
-            return answer;
+            response.complete(HttpResponse.plain(405, "Method Not Allowed\n"));
+            return response;
         }
         if (!ID.matcher(text).matches()) {
-            answer.complete(Replies.refusal(404, "No such member: " + text));
-            return answer;
+            response.complete(Replies.refusal(404, "No such member: " + text));
+            return response;
         }
         long id = Long.parseUnsignedLong(text, 16);
         Completion<Cluster.View> changed = Completion.of(
-                members -> answer.complete(HttpAnswer.empty(204)), error -> answer.complete(refusal(id, error)));
+                members -> response.complete(HttpResponse.empty(204)), error -> response.complete(refusal(id, error)));
         if (request.method().equals("DELETE")) {
             reconfiguration.remove(id, changed);
         } else {
-            List<String> urls = peerUrls(request, answer);
+            List<String> urls = peerUrls(request, response);
             if (urls != null) {
                 reconfiguration.update(id, urls, changed);
             }
         }
-        return answer;
+        return response;
     }
 
-    private void add(HttpRequest request, CompletableFuture<HttpAnswer> answer) {
-        List<String> urls = peerUrls(request, answer);
+    private void add(HttpRequest request, CompletableFuture<HttpResponse> response) {
+        List<String> urls = peerUrls(request, response);
         if (urls == null) {
             return;
         }
@@ -128,8 +128,8 @@ final class MemberHandlers {
                 urls,
                 false,
                 Completion.of(
-                        added -> answer.complete(Replies.value(201, json(added.member()))),
-                        error -> answer.complete(
+                        added -> response.complete(Replies.value(201, json(added.member()))),
+                        error -> response.complete(
                                 switch (error) {
                                     case MEMBER_EXISTS -> Replies.refusal(409, "membership: ID exists");
                                     case PEER_URL_EXISTS -> Replies.refusal(409, "membership: peerURL exists");
@@ -138,10 +138,10 @@ final class MemberHandlers {
     }
 
     /** The URLs, sorted. Null if the request has none; it has been answered with an error then. */
-    private static @Nullable List<String> peerUrls(HttpRequest request, CompletableFuture<HttpAnswer> answer) {
-        HttpAnswer refused = Replies.refuseContentType(request);
+    private static @Nullable List<String> peerUrls(HttpRequest request, CompletableFuture<HttpResponse> response) {
+        HttpResponse refused = Replies.refuseContentType(request);
         if (refused != null) {
-            answer.complete(refused);
+            response.complete(refused);
             return null;
         }
         try {
@@ -156,13 +156,13 @@ final class MemberHandlers {
             Collections.sort(urls);
             return urls;
         } catch (ConfigException e) {
-            answer.complete(Replies.refusal(400, String.valueOf(e.getMessage())));
+            response.complete(Replies.refusal(400, String.valueOf(e.getMessage())));
             return null;
         }
     }
 
     /** The answer to a failed removal or update. */
-    private HttpAnswer refusal(long id, EtcdError error) {
+    private HttpResponse refusal(long id, EtcdError error) {
         String hex = MemberIdentity.hex(id);
         return switch (error) {
             case PEER_URL_EXISTS -> Replies.refusal(409, "membership: peerURL exists");

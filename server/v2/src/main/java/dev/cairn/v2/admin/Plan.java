@@ -1,7 +1,7 @@
 package dev.cairn.v2.admin;
 
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpResponse;
 import java.util.List;
 
 /**
@@ -9,14 +9,14 @@ import java.util.List;
  *
  * @param changes of users and roles, to be applied one after the other; empty if the request is refused or changes
  *     nothing
- * @param answer the response after all changes have been applied
+ * @param response the response after all changes have been applied
  */
-record Plan(List<InternalRaftRequest.Builder> changes, HttpAnswer answer) {
+record Plan(List<InternalRaftRequest.Builder> changes, HttpResponse response) {
     static Plan refuse(AuthRefusal refusal) {
         return refuse(Replies.refusal(refusal));
     }
 
-    static Plan refuse(HttpAnswer answer) {
-        return new Plan(List.of(), answer);
+    static Plan refuse(HttpResponse response) {
+        return new Plan(List.of(), response);
     }
 }

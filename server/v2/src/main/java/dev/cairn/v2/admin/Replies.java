@@ -2,8 +2,8 @@ package dev.cairn.v2.admin;
 
 import dev.cairn.json.JsonWriter;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -19,13 +19,13 @@ final class Replies {
     private Replies() {}
 
     /** A JSON value, followed by a newline as in etcd. */
-    static HttpAnswer value(int status, String json) {
-        return HttpAnswer.json(status, json + "\n");
+    static HttpResponse value(int status, String json) {
+        return HttpResponse.json(status, json + "\n");
     }
 
     /** An error response. */
-    static HttpAnswer refusal(int status, String message) {
-        return HttpAnswer.json(
+    static HttpResponse refusal(int status, String message) {
+        return HttpResponse.json(
                 status,
                 new JsonWriter()
                         .beginObject()
@@ -35,12 +35,12 @@ final class Replies {
     }
 
     /** An error response for a refused change of users or roles. */
-    static HttpAnswer refusal(AuthRefusal refusal) {
+    static HttpResponse refusal(AuthRefusal refusal) {
         return refusal(refusal.status(), refusal.message());
     }
 
     /** For errors that etcd does not describe to clients; the message is only logged. */
-    static HttpAnswer internalError(EtcdError error) {
+    static HttpResponse internalError(EtcdError error) {
         LOG.atWarn()
                 .setMessage("v2 response error")
                 .addKeyValue("internal-server-error", error.message())
@@ -48,21 +48,21 @@ final class Replies {
         return refusal(500, "Internal Server Error");
     }
 
-    static HttpAnswer noCredentials() {
+    static HttpResponse noCredentials() {
         return refusal(401, "Insufficient credentials");
     }
 
-    static HttpAnswer methodNotAllowed(String... allowed) {
-        return HttpAnswer.plain(405, "Method Not Allowed\n").with("Allow", String.join(",", allowed));
+    static HttpResponse methodNotAllowed(String... allowed) {
+        return HttpResponse.plain(405, "Method Not Allowed\n").with("Allow", String.join(",", allowed));
     }
 
     /** Null when the method is allowed. */
-    static @Nullable HttpAnswer refuseMethod(HttpRequest request, String... allowed) {
+    static @Nullable HttpResponse refuseMethod(HttpRequest request, String... allowed) {
         return List.of(allowed).contains(request.method()) ? null : methodNotAllowed(allowed);
     }
 
-    static HttpAnswer withCluster(HttpAnswer answer, long clusterId) {
-        return answer.with(CLUSTER_ID, Long.toHexString(clusterId));
+    static HttpResponse withCluster(HttpResponse response, long clusterId) {
+        return response.with(CLUSTER_ID, Long.toHexString(clusterId));
     }
 
     /** The part of the path after the prefix and one slash. */
@@ -72,7 +72,7 @@ final class Replies {
     }
 
     /** Null when the content type is JSON. */
-    static @Nullable HttpAnswer refuseContentType(HttpRequest request) {
+    static @Nullable HttpResponse refuseContentType(HttpRequest request) {
         String given = request.header("content-type");
         String type = given == null ? "" : given;
         int semicolon = type.indexOf(';');

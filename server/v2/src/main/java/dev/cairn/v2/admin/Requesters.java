@@ -10,9 +10,9 @@ import dev.cairn.server.access.Access;
 import dev.cairn.server.access.Credentials;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -123,7 +123,7 @@ public final class Requesters {
      * Runs the work if the sender has the role root or authentication is off. Otherwise the response says that
      * credentials are missing.
      */
-    CompletionStage<HttpAnswer> ifRoot(HttpRequest request, Function<Requester, CompletionStage<HttpAnswer>> work) {
+    CompletionStage<HttpResponse> ifRoot(HttpRequest request, Function<Requester, CompletionStage<HttpResponse>> work) {
         return identify(request)
                 .thenCompose(who ->
                         isRoot(who) ? work.apply(who) : CompletableFuture.completedFuture(Replies.noCredentials()))

@@ -8,7 +8,7 @@ import dev.cairn.proto.etcdserverpb.AuthRoleDeleteRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleRevokePermissionRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +17,7 @@ import java.util.Map;
  * Translates changes of v2 roles, and of the switch for authentication, to changes of v3, or refuses them. Immutable.
  */
 final class RolePlans {
-    private static final HttpAnswer DONE = HttpAnswer.json(200, "");
+    private static final HttpResponse DONE = HttpResponse.json(200, "");
 
     private final PathPermissions permissions;
 
@@ -25,23 +25,23 @@ final class RolePlans {
         this.permissions = permissions;
     }
 
-    Plan put(AuthView now, RoleRecord asked) {
-        if (asked.isWhole()) {
-            return create(now, asked);
+    Plan put(AuthView now, RoleRecord requested) {
+        if (requested.isWhole()) {
+            return create(now, requested);
         }
-        return asked.access().isEmpty()
-                ? update(now, asked)
+        return requested.access().isEmpty()
+                ? update(now, requested)
                 : Plan.refuse(Replies.refusal(400, "Role JSON contains both permissions and grant/revoke"));
     }
 
-    private Plan create(AuthView now, RoleRecord asked) {
-        if (asked.role().equals(AuthView.ROOT)) {
+    private Plan create(AuthView now, RoleRecord requested) {
+        if (requested.role().equals(AuthView.ROOT)) {
             return Plan.refuse(isRoot());
         }
-        if (now.accessOf(asked.role()) != null) {
-            return Plan.refuse(AuthRefusal.conflict("Role " + asked.role() + " already exists."));
+        if (now.accessOf(requested.role()) != null) {
+            return Plan.refuse(AuthRefusal.conflict("Role " + requested.role() + " already exists."));
         }
-        return new Plan(creation(asked.role(), asked.access()), Replies.value(201, asked.json()));
+        return new Plan(creation(requested.role(), requested.access()), Replies.value(201, requested.json()));
     }
 
     private List<InternalRaftRequest.Builder> creation(String role, PathAccess access) {
@@ -52,8 +52,8 @@ final class RolePlans {
         return changes;
     }
 
-    private Plan update(AuthView now, RoleRecord asked) {
-        String name = asked.role();
+    private Plan update(AuthView now, RoleRecord requested) {
+        String name = requested.role();
         if (name.equals(AuthView.ROOT)) {
             return Plan.refuse(isRoot());
         }
@@ -62,15 +62,15 @@ final class RolePlans {
             return Plan.refuse(UserPlans.noSuchRole(name));
         }
         PathAccess after = before;
-        if (asked.grant() != null) {
-            PathAccess.Changed granted = after.grant(asked.grant());
+        if (requested.grant() != null) {
+            PathAccess.Changed granted = after.grant(requested.grant());
             if (granted.refusal() != null) {
                 return Plan.refuse(granted.refusal());
             }
             after = granted.access();
         }
-        if (asked.revoke() != null) {
-            after = after.revoke(asked.revoke());
+        if (requested.revoke() != null) {
+            after = after.revoke(requested.revoke());
         }
         if (after.equals(before)) {
             return Plan.refuse(AuthRefusal.badRequest("Role not updated. Use grant/revoke to update the role."));

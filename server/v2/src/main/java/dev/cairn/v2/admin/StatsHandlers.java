@@ -2,8 +2,8 @@ package dev.cairn.v2.admin;
 
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import dev.cairn.server.loop.StatusBoard;
 import dev.cairn.server.membership.Cluster;
@@ -46,18 +46,18 @@ final class StatsHandlers {
     }
 
     void addTo(Router router) {
-        add(router, "store", () -> HttpAnswer.json(200, store.json()));
-        add(router, "self", () -> HttpAnswer.json(200, self()));
+        add(router, "store", () -> HttpResponse.json(200, store.json()));
+        add(router, "self", () -> HttpResponse.json(200, self()));
         add(
                 router,
                 "leader",
-                () -> leads() ? HttpAnswer.json(200, leader()) : Replies.refusal(403, "not current leader"));
+                () -> leads() ? HttpResponse.json(200, leader()) : Replies.refusal(403, "not current leader"));
     }
 
-    private static void add(Router router, String page, Supplier<HttpAnswer> answer) {
+    private static void add(Router router, String page, Supplier<HttpResponse> response) {
         router.any("/v2/stats/" + page, (HttpRequest request) -> {
-            HttpAnswer refused = Replies.refuseMethod(request, "GET");
-            return CompletableFuture.completedFuture(refused == null ? answer.get() : refused);
+            HttpResponse refused = Replies.refuseMethod(request, "GET");
+            return CompletableFuture.completedFuture(refused == null ? response.get() : refused);
         });
     }
 

@@ -7,7 +7,7 @@ import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.api.Proposer;
 import dev.cairn.server.api.ReadGate;
-import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpResponse;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,38 +51,38 @@ final class UserChanges {
         return new AuthView(store.snapshot(), permissions);
     }
 
-    CompletionStage<HttpAnswer> carryOut(Requester who, Planner planner) {
-        CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+    CompletionStage<HttpResponse> carryOut(Requester who, Planner planner) {
+        CompletableFuture<HttpResponse> response = new CompletableFuture<>();
         reads.await(Completion.of(
                 index -> {
                     try {
-                        passwords.execute(() -> plan(who, planner, answer));
+                        passwords.execute(() -> plan(who, planner, response));
                     } catch (RejectedExecutionException e) {
-                        answer.complete(answerTo(EtcdError.TOO_MANY_REQUESTS));
+                        response.complete(responseTo(EtcdError.TOO_MANY_REQUESTS));
                     }
                 },
-                error -> answer.complete(answerTo(error))));
-        return answer;
+                error -> response.complete(responseTo(error))));
+        return response;
     }
 
-    private void plan(Requester who, Planner planner, CompletableFuture<HttpAnswer> answer) {
+    private void plan(Requester who, Planner planner, CompletableFuture<HttpResponse> response) {
         try {
             Plan plan = planner.plan(view());
-            next(who, plan.changes().iterator(), plan.answer(), answer);
+            next(who, plan.changes().iterator(), plan.response(), response);
         } catch (AuthException e) {
-            answer.complete(answerTo(EtcdError.of(e.error())));
+            response.complete(responseTo(EtcdError.of(e.error())));
         } catch (RuntimeException e) {
-            answer.completeExceptionally(e);
+            response.completeExceptionally(e);
         }
     }
 
     private void next(
             Requester who,
             Iterator<InternalRaftRequest.Builder> changes,
-            HttpAnswer done,
-            CompletableFuture<HttpAnswer> answer) {
+            HttpResponse done,
+            CompletableFuture<HttpResponse> response) {
         if (!changes.hasNext()) {
-            answer.complete(done);
+            response.complete(done);
             return;
         }
         InternalRaftRequest.Builder change = changes.next();
@@ -93,14 +93,15 @@ final class UserChanges {
         }
         proposer.propose(
                 change,
-                Completion.of(applied -> next(who, changes, done, answer), error -> answer.complete(answerTo(error))));
+                Completion.of(
+                        applied -> next(who, changes, done, response), error -> response.complete(responseTo(error))));
     }
 
     /**
      * The response for an error that the plan could not foresee, because users or roles have changed in the meantime or
      * v2 has no equivalent.
      */
-    private static HttpAnswer answerTo(EtcdError error) {
+    private static HttpResponse responseTo(EtcdError error) {
         return switch (error) {
             case USER_EXISTS, ROLE_EXISTS, ROLE_NOT_GRANTED, PERMISSION_NOT_GRANTED ->
                 Replies.refusal(AuthRefusal.conflict(error.message()));

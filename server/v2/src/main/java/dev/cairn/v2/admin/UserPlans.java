@@ -9,7 +9,7 @@ import dev.cairn.proto.etcdserverpb.AuthUserDeleteRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -19,7 +19,7 @@ import java.util.TreeSet;
  * except for the hasher. Hashes passwords, which takes long.
  */
 final class UserPlans {
-    private static final HttpAnswer DONE = HttpAnswer.json(200, "");
+    private static final HttpResponse DONE = HttpResponse.json(200, "");
 
     private final PasswordHasher hasher;
 
@@ -28,34 +28,34 @@ final class UserPlans {
     }
 
     /** @throws AuthException PASSWORD_TOO_LONG */
-    Plan put(AuthView now, UserRecord asked) throws AuthException {
-        boolean whole = asked.grant().isEmpty() && asked.revoke().isEmpty();
-        if (whole && !asked.roleList().isEmpty()) {
-            return create(now, asked, 200);
+    Plan put(AuthView now, UserRecord requested) throws AuthException {
+        boolean whole = requested.grant().isEmpty() && requested.revoke().isEmpty();
+        if (whole && !requested.roleList().isEmpty()) {
+            return create(now, requested, 200);
         }
         if (whole) {
-            return now.rolesOf(asked.user()) == null ? create(now, asked, 201) : update(now, asked);
+            return now.rolesOf(requested.user()) == null ? create(now, requested, 201) : update(now, requested);
         }
-        return asked.roleList().isEmpty()
-                ? update(now, asked)
+        return requested.roleList().isEmpty()
+                ? update(now, requested)
                 : Plan.refuse(Replies.refusal(400, "User JSON contains both roles and grant/revoke"));
     }
 
     private Plan create(AuthView now, UserRecord given, int status) throws AuthException {
-        UserRecord asked = given;
+        UserRecord requested = given;
         if (given.user().equals(AuthView.ROOT) && !given.roleList().contains(AuthView.ROOT)) {
             List<String> roles = new ArrayList<>(given.roleList());
             roles.add(AuthView.ROOT);
-            asked = given.withRoles(roles);
+            requested = given.withRoles(roles);
         }
-        String name = asked.user();
-        if (asked.password().isEmpty()) {
+        String name = requested.user();
+        if (requested.password().isEmpty()) {
             return Plan.refuse(AuthRefusal.badRequest("Cannot create user " + name + " with an empty password"));
         }
         if (now.rolesOf(name) != null) {
             return Plan.refuse(AuthRefusal.conflict("User " + name + " already exists."));
         }
-        for (String role : asked.roleList()) {
+        for (String role : requested.roleList()) {
             if (now.accessOf(role) == null) {
                 return Plan.refuse(noSuchRole(role));
             }
@@ -65,21 +65,21 @@ final class UserPlans {
                 .setAuthUserAdd(PasswordRequests.hashed(
                         AuthUserAddRequest.newBuilder()
                                 .setName(name)
-                                .setPassword(asked.password())
+                                .setPassword(requested.password())
                                 .build(),
                         hasher)));
-        asked.roleList().forEach(role -> changes.add(grant(name, role)));
-        return new Plan(changes, Replies.value(status, asked.json()));
+        requested.roleList().forEach(role -> changes.add(grant(name, role)));
+        return new Plan(changes, Replies.value(status, requested.json()));
     }
 
-    private Plan update(AuthView now, UserRecord asked) throws AuthException {
-        String name = asked.user();
+    private Plan update(AuthView now, UserRecord requested) throws AuthException {
+        String name = requested.user();
         List<String> before = now.rolesOf(name);
         if (before == null) {
             return Plan.refuse(noSuchUser(name));
         }
         TreeSet<String> roles = new TreeSet<>(before);
-        for (String role : asked.grant()) {
+        for (String role : requested.grant()) {
             if (!roles.add(role)) {
                 return Plan.refuse(AuthRefusal.conflict("Granting duplicate role " + role + " for user " + name));
             }
@@ -87,25 +87,25 @@ final class UserPlans {
                 return Plan.refuse(noSuchRole(role));
             }
         }
-        for (String role : asked.revoke()) {
+        for (String role : requested.revoke()) {
             if (!roles.remove(role)) {
                 return Plan.refuse(AuthRefusal.conflict("Revoking ungranted role " + role + " for user " + name));
             }
         }
         // etcd distinguishes between a user who never had roles and one with an empty list, so this counts as a change.
-        if (asked.password().isEmpty()
+        if (requested.password().isEmpty()
                 && !before.isEmpty()
                 && List.copyOf(roles).equals(before)) {
             return Plan.refuse(
                     AuthRefusal.badRequest("User not updated. Use grant/revoke/password to update the user."));
         }
         List<InternalRaftRequest.Builder> changes = new ArrayList<>();
-        if (!asked.password().isEmpty()) {
+        if (!requested.password().isEmpty()) {
             changes.add(InternalRaftRequest.newBuilder()
                     .setAuthUserChangePassword(PasswordRequests.hashed(
                             AuthUserChangePasswordRequest.newBuilder()
                                     .setName(name)
-                                    .setPassword(asked.password())
+                                    .setPassword(requested.password())
                                     .build(),
                             hasher)));
         }

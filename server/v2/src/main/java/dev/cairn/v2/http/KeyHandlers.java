@@ -1,8 +1,8 @@
 package dev.cairn.v2.http;
 
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.HttpStream;
 import dev.cairn.server.http.Router;
 import dev.cairn.v2.Clocks;
@@ -57,14 +57,14 @@ public final class KeyHandlers {
         router.under(ROOT + "/", this::handle);
     }
 
-    private CompletionStage<HttpAnswer> handle(HttpRequest request) {
+    private CompletionStage<HttpResponse> handle(HttpRequest request) {
         HttpConnection connection = request.connection();
         if (connection == null) {
             throw new IllegalArgumentException("the request has no connection");
         }
         if (!METHODS.contains(request.method())) {
             return CompletableFuture.completedFuture(
-                    HttpAnswer.plain(405, "Method Not Allowed\n").with("Allow", "HEAD,GET,PUT,POST,DELETE"));
+                    HttpResponse.plain(405, "Method Not Allowed\n").with("Allow", "HEAD,GET,PUT,POST,DELETE"));
         }
         KeysApi.Parsed parsed = KeysApi.parse(
                 request.method(),
@@ -86,7 +86,7 @@ public final class KeyHandlers {
                         connection.eventLoop());
     }
 
-    private CompletionStage<HttpAnswer> serve(KeyRequest asked, HttpConnection connection) {
+    private CompletionStage<HttpResponse> serve(KeyRequest asked, HttpConnection connection) {
         V3Store v3 = store.apply(connection.eventLoop());
         return keys.serve(asked, v3).handle((reply, failure) -> {
             if (failure != null) {
@@ -98,7 +98,8 @@ public final class KeyHandlers {
                 connection.whenLost(events::cancel);
                 return withRaft(
                         withIndex(
-                                HttpAnswer.streamed(200, new Body(events)).with("Content-Type", JSON), waiting.index()),
+                                HttpResponse.streamed(200, new Body(events)).with("Content-Type", JSON),
+                                waiting.index()),
                         v3);
             }
             if (reply instanceof Reply.Listed listed) {
@@ -106,7 +107,7 @@ public final class KeyHandlers {
                 connection.whenLost(v3::release);
                 return withRaft(
                         withIndex(
-                                HttpAnswer.streamed(200, new Listing(listed.parts(), v3::release, connection))
+                                HttpResponse.streamed(200, new Listing(listed.parts(), v3::release, connection))
                                         .with("Content-Type", JSON),
                                 listed.index()),
                         v3);
@@ -118,18 +119,18 @@ public final class KeyHandlers {
         });
     }
 
-    private HttpAnswer whole(Reply.Complete reply) {
+    private HttpResponse whole(Reply.Complete reply) {
         return withIndex(
-                HttpAnswer.of(reply.status(), JSON, reply.body().getBytes(StandardCharsets.UTF_8)), reply.index());
+                HttpResponse.of(reply.status(), JSON, reply.body().getBytes(StandardCharsets.UTF_8)), reply.index());
     }
 
-    private HttpAnswer withIndex(HttpAnswer answer, long index) {
-        return answer.with("X-Etcd-Cluster-Id", clusterId).with("X-Etcd-Index", Long.toString(index));
+    private HttpResponse withIndex(HttpResponse response, long index) {
+        return response.with("X-Etcd-Cluster-Id", clusterId).with("X-Etcd-Index", Long.toString(index));
     }
 
-    private static HttpAnswer withRaft(HttpAnswer answer, V3Store v3) {
+    private static HttpResponse withRaft(HttpResponse response, V3Store v3) {
         V3Store.RaftPosition position = v3.position();
-        return answer.with("X-Raft-Index", Long.toString(position.index()))
+        return response.with("X-Raft-Index", Long.toString(position.index()))
                 .with("X-Raft-Term", Long.toString(position.term()));
     }
 

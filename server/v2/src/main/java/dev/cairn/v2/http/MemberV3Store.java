@@ -62,18 +62,18 @@ public final class MemberV3Store implements V3Store {
                         KVGrpc.getRangeMethod().getRequestMarshaller(), new BoundedMarshaller(bytesMax, memory))
                 .build();
         // The caller processes the response synchronously and reserves memory for the parts that it keeps.
-        CompletableFuture<RangeResponse> answer = new CompletableFuture<>();
+        CompletableFuture<RangeResponse> reply = new CompletableFuture<>();
         call(method, request).whenComplete((response, failure) -> {
             if (failure != null) {
-                answer.completeExceptionally(failure);
+                reply.completeExceptionally(failure);
             } else if (response.isPresent()) {
-                answer.complete(response.get());
+                reply.complete(response.get());
             } else {
-                answer.completeExceptionally(tooLarge());
+                reply.completeExceptionally(tooLarge());
             }
             memory.close();
         });
-        return answer;
+        return reply;
     }
 
     private static V3Failure tooLarge() {
@@ -104,7 +104,7 @@ public final class MemberV3Store implements V3Store {
         }
 
         @Override
-        public InputStream stream(Optional<RangeResponse> answer) {
+        public InputStream stream(Optional<RangeResponse> reply) {
             throw new IllegalStateException("a client does not encode responses");
         }
     }
@@ -193,19 +193,19 @@ public final class MemberV3Store implements V3Store {
     }
 
     private <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
-        CompletableFuture<R> answer = new CompletableFuture<>();
+        CompletableFuture<R> reply = new CompletableFuture<>();
         calls.call(method, request, new Reply<R>() {
             @Override
             public void complete(R response) {
-                answer.complete(response);
+                reply.complete(response);
             }
 
             @Override
             public void fail(Status failure) {
-                answer.completeExceptionally(failure(failure));
+                reply.completeExceptionally(failure(failure));
             }
         });
-        return answer;
+        return reply;
     }
 
     private static V3Failure failure(Status status) {

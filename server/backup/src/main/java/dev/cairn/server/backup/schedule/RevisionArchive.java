@@ -134,14 +134,14 @@ final class RevisionArchive {
             return;
         }
         if (failed && nanos.nanos() - retryNanos < 0) {
-            showLag();
+            updateLag();
             return;
         }
         try {
             RevisionTail open = tail == null ? begin() : tail;
             if (open != null) {
                 tail = open;
-                follow(open);
+                archiveFrom(open);
                 failed = false;
                 metrics.archiveFailing.set(false);
                 metrics.archiveRevision.set(open.released());
@@ -149,10 +149,10 @@ final class RevisionArchive {
         } catch (IOException | RuntimeException e) {
             fail(e);
         }
-        showLag();
+        updateLag();
     }
 
-    private void showLag() {
+    private void updateLag() {
         RevisionTail open = tail;
         metrics.archiveLag.set(open == null ? 0 : Math.max(0, store.currentRevision() - open.released()));
     }
@@ -254,7 +254,7 @@ final class RevisionArchive {
         return opened;
     }
 
-    private void follow(RevisionTail from) throws IOException {
+    private void archiveFrom(RevisionTail from) throws IOException {
         SegmentWriter open = segment;
         if (open != null && !Files.exists(open.file())) {
             // The segment has been deleted. The next call looks for the end of the line in the directory, and continues

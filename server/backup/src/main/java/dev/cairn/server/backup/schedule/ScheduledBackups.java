@@ -110,7 +110,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         if (revisions != null) {
             run(archiveThread, archiving, revisions::work);
         }
-        run(fullThread, takingFull, this::lookAtSchedule);
+        run(fullThread, takingFull, this::checkSchedule);
         return 1;
     }
 
@@ -138,7 +138,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     }
 
     /** Writes a full backup if one is due. Runs on the thread for full backups; tests call it directly. */
-    void lookAtSchedule() {
+    void checkSchedule() {
         OptionalLong line = archive == null ? OptionalLong.empty() : archive.line();
         if (!leading.getAsBoolean()) {
             metrics.fullFailing.set(false);

@@ -3,9 +3,9 @@ package dev.cairn.server.console;
 import dev.cairn.server.config.ConsoleMode;
 import dev.cairn.server.config.ServerConfig;
 import dev.cairn.server.gateway.Gateway;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Serves the files of the console, and passes its calls below {@code api/} to a JSON gateway, where they have the
  * rights of their user. Thread-safe.
  */
-public final class ConsolePages implements HttpHandler {
+public final class ConsoleHandler implements HttpHandler {
     public static final String PREFIX = "/console/";
 
     private static final String API = "api/";
@@ -85,32 +85,32 @@ public final class ConsolePages implements HttpHandler {
     private final HttpHandler gateway;
 
     /** The files that exist, from their first request on. */
-    private final Map<String, HttpAnswer> files = new ConcurrentHashMap<>();
+    private final Map<String, HttpResponse> files = new ConcurrentHashMap<>();
 
-    public ConsolePages(ServerConfig config, HttpHandler gateway) {
+    public ConsoleHandler(ServerConfig config, HttpHandler gateway) {
         this.guard = new ConsoleGuard(config);
         this.writable = config.console() == ConsoleMode.WRITE;
         this.gateway = gateway;
         files.put(
                 "settings.js",
-                HttpAnswer.of(
+                HttpResponse.of(
                         200,
                         "text/javascript",
                         ("export const writable = " + writable + ";\n").getBytes(StandardCharsets.UTF_8)));
     }
 
     @Override
-    public CompletionStage<HttpAnswer> handle(HttpRequest request) {
+    public CompletionStage<HttpResponse> handle(HttpRequest request) {
         return route(request)
-                .thenApply(answer -> answer.with("Content-Security-Policy", CONTENT_POLICY)
+                .thenApply(response -> response.with("Content-Security-Policy", CONTENT_POLICY)
                         .with("X-Content-Type-Options", "nosniff")
                         .with("Cache-Control", "no-store")
                         .with("Referrer-Policy", "same-origin"));
     }
 
-    private CompletionStage<HttpAnswer> route(HttpRequest request) {
+    private CompletionStage<HttpResponse> route(HttpRequest request) {
         String path = request.path().substring(PREFIX.length());
-        HttpAnswer refusal = guard.refusal(request);
+        HttpResponse refusal = guard.refusal(request);
         if (refusal != null) {
             return CompletableFuture.completedFuture(refusal);
         }
@@ -118,39 +118,39 @@ public final class ConsolePages implements HttpHandler {
             return forward(request, path.substring(API.length()));
         }
         return CompletableFuture.completedFuture(
-                request.method().equals("GET") ? file(path.isEmpty() ? "index.html" : path) : HttpAnswer.onlyGet());
+                request.method().equals("GET") ? file(path.isEmpty() ? "index.html" : path) : HttpResponse.onlyGet());
     }
 
-    private CompletionStage<HttpAnswer> forward(HttpRequest request, String call) {
-        HttpAnswer refusal = refusalOfCall(request, call);
+    private CompletionStage<HttpResponse> forward(HttpRequest request, String call) {
+        HttpResponse refusal = refusalOfCall(request, call);
         return refusal == null
                 ? gateway.handle(request.withPath(Gateway.PREFIX + call))
                 : CompletableFuture.completedFuture(refusal);
     }
 
-    private @Nullable HttpAnswer refusalOfCall(HttpRequest request, String call) {
+    private @Nullable HttpResponse refusalOfCall(HttpRequest request, String call) {
         if (!request.method().equals("POST") || !ConsoleGuard.isSameOrigin(request)) {
-            return HttpAnswer.plain(
+            return HttpResponse.plain(
                     403, "only the console's own page may call this; a proxy must pass the Host header on\n");
         }
         if (WRITES.contains(call)) {
-            return writable ? null : HttpAnswer.plain(403, "the console is read-only; start with --console=write\n");
+            return writable ? null : HttpResponse.plain(403, "the console is read-only; start with --console=write\n");
         }
-        return READS.contains(call) ? null : HttpAnswer.notFound();
+        return READS.contains(call) ? null : HttpResponse.notFound();
     }
 
-    private HttpAnswer file(String name) {
-        HttpAnswer known = files.get(name);
+    private HttpResponse file(String name) {
+        HttpResponse known = files.get(name);
         if (known != null) {
             return known;
         }
         String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
         try (InputStream content =
-                name.matches("[a-z-]+\\.[a-z]+") ? ConsolePages.class.getResourceAsStream(name) : null) {
+                name.matches("[a-z-]+\\.[a-z]+") ? ConsoleHandler.class.getResourceAsStream(name) : null) {
             if (type == null || content == null) {
-                return HttpAnswer.notFound();
+                return HttpResponse.notFound();
             }
-            HttpAnswer read = HttpAnswer.of(200, type, content.readAllBytes());
+            HttpResponse read = HttpResponse.of(200, type, content.readAllBytes());
             files.put(name, read);
             return read;
         } catch (IOException e) {

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * <p>Each check of the last two pages also has its own page below them. On the pages with several checks,
  * {@code exclude=<check>} skips one and {@code verbose} lists them all.
  */
-public final class HealthPages {
-    private static final Logger LOG = LoggerFactory.getLogger(HealthPages.class);
+public final class HealthHandlers {
+    private static final Logger LOG = LoggerFactory.getLogger(HealthHandlers.class);
 
     /** The same as the time limit of a client request: 5 seconds plus two election timeouts. */
     private static final Duration READ_LIMIT = Duration.ofSeconds(7);
@@ -56,11 +56,11 @@ public final class HealthPages {
         void check(String page, String name, boolean passed);
     }
 
-    public HealthPages(HealthSource source, HealthCounter counter) {
+    public HealthHandlers(HealthSource source, HealthCounter counter) {
         this(source, counter, READ_LIMIT);
     }
 
-    HealthPages(HealthSource source, HealthCounter counter, Duration readLimit) {
+    HealthHandlers(HealthSource source, HealthCounter counter, Duration readLimit) {
         this.source = source;
         this.counter = counter;
         this.readLimit = readLimit;
@@ -84,7 +84,7 @@ public final class HealthPages {
         }
     }
 
-    private CompletionStage<HttpAnswer> health(HttpRequest request) {
+    private CompletionStage<HttpResponse> health(HttpRequest request) {
         Map<String, List<String>> parameters = request.parameters();
         List<String> excluded = parameters.getOrDefault("exclude", List.of());
         boolean serializable = parameters.getOrDefault("serializable", List.of()).stream()
@@ -103,22 +103,22 @@ public final class HealthPages {
     }
 
     /** An empty reason means healthy. */
-    private HttpAnswer health(String reason) {
+    private HttpResponse health(String reason) {
         boolean healthy = reason.isEmpty();
         counter.health(healthy);
         JsonWriter json = new JsonWriter().beginObject();
         json.field("health", Boolean.toString(healthy)).field("reason", reason).endObject();
         if (healthy) {
-            return HttpAnswer.text(200, json.toString());
+            return HttpResponse.text(200, json.toString());
         }
         LOG.atWarn()
                 .setMessage("serving /health false")
                 .addKeyValue("reason", reason)
                 .log();
-        return HttpAnswer.plain(503, json + "\n");
+        return HttpResponse.plain(503, json + "\n");
     }
 
-    private CompletionStage<HttpAnswer> checks(
+    private CompletionStage<HttpResponse> checks(
             String page, List<String> checks, List<String> excluded, HttpRequest request) {
         boolean verbose = request.parameters().containsKey("verbose");
         Map<String, CompletionStage<String>> results = new LinkedHashMap<>();
@@ -140,7 +140,7 @@ public final class HealthPages {
         });
     }
 
-    private HttpAnswer report(String page, Map<String, String> errors, boolean verbose) {
+    private HttpResponse report(String page, Map<String, String> errors, boolean verbose) {
         StringBuilder lines = new StringBuilder();
         List<String> failed = new ArrayList<>();
         errors.forEach((check, error) -> {
@@ -163,9 +163,9 @@ public final class HealthPages {
                     .addKeyValue("reason", lines.toString())
                     .addKeyValue("status-code", 503)
                     .log();
-            return HttpAnswer.plain(503, lines + "\n");
+            return HttpResponse.plain(503, lines + "\n");
         }
-        return HttpAnswer.plain(200, (verbose ? lines : "") + "ok\n");
+        return HttpResponse.plain(200, (verbose ? lines : "") + "ok\n");
     }
 
     /** Completes with the error text, which is empty if the check passes. */
@@ -187,7 +187,7 @@ public final class HealthPages {
                 .toCompletableFuture()
                 .thenApply(value -> "")
                 .orTimeout(readLimit.toMillis(), TimeUnit.MILLISECONDS)
-                .exceptionally(HealthPages::text);
+                .exceptionally(HealthHandlers::text);
     }
 
     private static String text(Throwable failure) {

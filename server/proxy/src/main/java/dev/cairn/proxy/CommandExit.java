@@ -3,13 +3,13 @@ package dev.cairn.proxy;
 import dev.cairn.proxy.flags.StartCommand;
 
 /** Prints the final output of a command that does not start, and returns its exit status. Stateless. */
-final class Ending {
+final class CommandExit {
     private static final int FAILURE = 1;
 
-    private Ending() {}
+    private CommandExit() {}
 
     /** Ends with the output and status that parsing the command line produced. */
-    static int print(StartCommand.Asked.Exit exit) {
+    static int print(StartCommand.Parsed.Exit exit) {
         System.out.print(exit.stdout());
         System.out.flush();
         System.err.print(exit.stderr());

@@ -8,8 +8,8 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import io.grpc.Channel;
 import io.grpc.Status;
@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * a client would, {@code /metrics} shows the metrics of a member, {@code /proxy/metrics} those of the proxy itself.
  * Thread-safe. At most one health check of each kind runs at a time; concurrent requests share its result.
  */
-final class ProxyPages {
-    private static final Logger LOG = LoggerFactory.getLogger(ProxyPages.class);
+final class ProxyHandlers {
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyHandlers.class);
     private static final ByteString KEY = ByteString.copyFromUtf8("a");
     private static final Duration READ_LIMIT = Duration.ofSeconds(1);
     private static final Duration WATCH_LIMIT = Duration.ofSeconds(3);
@@ -45,7 +45,7 @@ final class ProxyPages {
             this.check = check;
         }
 
-        synchronized CompletableFuture<String> ask() {
+        synchronized CompletableFuture<String> run() {
             CompletableFuture<String> current = running;
             if (current == null || current.isDone()) {
                 current = check.get();
@@ -63,21 +63,21 @@ final class ProxyPages {
 
     /**
      * @param kv as clients see it
-     * @param own a channel to the proxy itself; null without an address
+     * @param self a channel to the proxy itself; null without an address
      * @param client sends HTTP requests to members
      * @param metrics of the proxy
      * @param metricsEndpoint the member whose metrics are shown
      */
-    ProxyPages(
+    ProxyHandlers(
             Kv kv,
-            @Nullable Channel own,
+            @Nullable Channel self,
             PeerClient client,
             Supplier<CompletionStage<String>> metrics,
             String metricsEndpoint) {
         this.members = new Check(() -> read(kv));
-        this.proxy = new Check(() -> own == null
+        this.proxy = new Check(() -> self == null
                 ? CompletableFuture.completedFuture("no connection to proxy")
-                : read(new MemberKv(own)).thenCompose(error -> error.isEmpty() ? watch(own) : done(error)));
+                : read(new MemberKv(self)).thenCompose(error -> error.isEmpty() ? watch(self) : done(error)));
         this.client = client;
         this.metrics = metrics;
         this.metricsEndpoint = metricsEndpoint;
@@ -88,26 +88,26 @@ final class ProxyPages {
     }
 
     void addTo(Router router) {
-        router.get("/health", request -> members.ask().thenApply(error -> health("/health", error)));
-        router.get("/proxy/health", request -> proxy.ask().thenApply(error -> health("/proxy/health", error)));
+        router.get("/health", request -> members.run().thenApply(error -> health("/health", error)));
+        router.get("/proxy/health", request -> proxy.run().thenApply(error -> health("/proxy/health", error)));
         router.any(
                 "/proxy/metrics",
                 request -> metrics.get()
-                        .thenApply(text -> HttpAnswer.of(
+                        .thenApply(text -> HttpResponse.of(
                                 200,
                                 "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
                                 text.getBytes(StandardCharsets.UTF_8))));
         router.any("/metrics", this::metricsOfMember);
     }
 
-    private CompletionStage<HttpAnswer> metricsOfMember(HttpRequest request) {
+    private CompletionStage<HttpResponse> metricsOfMember(HttpRequest request) {
         String url = metricsEndpoint.startsWith("http")
                 ? metricsEndpoint
                 : (request.secure() ? "https://" : "http://") + metricsEndpoint;
         return client.get(withPort(url), "/metrics", METRICS_LIMIT)
                 .handle((reply, failure) -> failure != null
-                        ? HttpAnswer.plain(500, "Internal server error\n")
-                        : HttpAnswer.of(200, "text/plain; version=0.0.4", reply.body()));
+                        ? HttpResponse.plain(500, "Internal server error\n")
+                        : HttpResponse.of(200, "text/plain; version=0.0.4", reply.body()));
     }
 
     /** Adds the default port of the scheme if the URL has no port. */
@@ -120,19 +120,19 @@ final class ProxyPages {
                 : url.substring(0, begin) + place + (url.startsWith("https") ? ":443" : ":80");
     }
 
-    private static HttpAnswer health(String path, String error) {
+    private static HttpResponse health(String path, String error) {
         JsonWriter health = new JsonWriter(JsonEscapes.PLAIN).beginObject();
         health.field("health", Boolean.toString(error.isEmpty()))
                 .field("reason", error)
                 .endObject();
         if (error.isEmpty()) {
-            return HttpAnswer.text(200, health.toString());
+            return HttpResponse.text(200, health.toString());
         }
         LOG.atWarn()
                 .setMessage("serving " + path + " false")
                 .addKeyValue("reason", error)
                 .log();
-        return HttpAnswer.plain(503, health + "\n");
+        return HttpResponse.plain(503, health + "\n");
     }
 
     /** Completes with an empty text if a key can be read, or if only the permission for it is missing. */
@@ -166,10 +166,10 @@ final class ProxyPages {
                 "GET ERROR:context deadline exceeded", READ_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static CompletableFuture<String> watch(Channel own) {
+    private static CompletableFuture<String> watch(Channel self) {
         CompletableFuture<String> result = new CompletableFuture<>();
         UpstreamWatch watch = new UpstreamWatch(
-                own, Caller.NOBODY, WatchCreateRequest.newBuilder().setKey(KEY).build(), new UpstreamWatch.Listener() {
+                self, Caller.NOBODY, WatchCreateRequest.newBuilder().setKey(KEY).build(), new UpstreamWatch.Listener() {
                     @Override
                     public void onResponse(UpstreamWatch from, WatchResponse response) {
                         result.complete("");

@@ -21,15 +21,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bodies and headers were observed on etcd 3.7.1. */
-class PagesTest {
+class StatusHandlersTest {
     private final Server server = new Server();
     private final List<String> counted = new ArrayList<>();
     private final Router router = Router.guarded(List.of("*"), List.of("*"));
 
-    PagesTest() {
-        new HealthPages(
+    StatusHandlersTest() {
+        new HealthHandlers(
                         server,
-                        new HealthPages.HealthCounter() {
+                        new HealthHandlers.HealthCounter() {
                             @Override
                             public void health(boolean healthy) {
                                 counted.add("health " + healthy);
@@ -42,10 +42,11 @@ class PagesTest {
                         },
                         Duration.ofMillis(200))
                 .addTo(router);
-        Pages.addVersion(router, () -> new Pages.Versions("3.7.1", "3.7.0", "3.7.0"));
-        Pages.addMetrics(router, () -> CompletableFuture.completedFuture("a 1\n"));
-        Pages.addVariables(router, () -> CompletableFuture.completedFuture(Map.of("b", "{\"x\":1}", "a", "[]")));
-        router.under("/v3/", r -> CompletableFuture.completedFuture(HttpAnswer.json(404, "v3 " + r.path())));
+        StatusHandlers.addVersion(router, () -> new StatusHandlers.Versions("3.7.1", "3.7.0", "3.7.0"));
+        StatusHandlers.addMetrics(router, () -> CompletableFuture.completedFuture("a 1\n"));
+        StatusHandlers.addVariables(
+                router, () -> CompletableFuture.completedFuture(Map.of("b", "{\"x\":1}", "a", "[]")));
+        router.under("/v3/", r -> CompletableFuture.completedFuture(HttpResponse.json(404, "v3 " + r.path())));
     }
 
     /** A healthy server, until a test changes its state. */
@@ -77,7 +78,7 @@ class PagesTest {
         }
     }
 
-    private static HttpAnswer ask(HttpHandler handler, String method, String target, String... headers) {
+    private static HttpResponse ask(HttpHandler handler, String method, String target, String... headers) {
         Map<String, List<String>> map = new java.util.HashMap<>();
         for (int i = 0; i < headers.length; i += 2) {
             map.put(headers[i], List.of(headers[i + 1]));
@@ -91,17 +92,17 @@ class PagesTest {
         }
     }
 
-    private HttpAnswer get(String target, String... headers) {
+    private HttpResponse get(String target, String... headers) {
         return ask(router, "GET", target, headers);
     }
 
-    private static String body(HttpAnswer answer) {
+    private static String body(HttpResponse answer) {
         return new String(answer.body(), StandardCharsets.UTF_8);
     }
 
     @Test
     void shouldShowTheVersion() {
-        HttpAnswer answer = get("/version");
+        HttpResponse answer = get("/version");
         assertThat(answer.status()).isEqualTo(200);
         assertThat(body(answer))
                 .isEqualTo("{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}");
@@ -117,7 +118,7 @@ class PagesTest {
     @ValueSource(strings = {"/version", "/health", "/livez", "/readyz", "/readyz/non_learner", "/debug/vars"})
     void shouldAllowOnlyGet(String path) {
         for (String method : List.of("HEAD", "POST", "PUT", "DELETE", "get")) {
-            HttpAnswer answer = ask(router, method, path);
+            HttpResponse answer = ask(router, method, path);
             assertThat(answer.status()).isEqualTo(405);
             assertThat(body(answer)).isEqualTo("Method Not Allowed\n");
             assertThat(answer.headers())
@@ -141,7 +142,7 @@ class PagesTest {
                 "/v3alpha/x"
             })
     void shouldNotFindOtherPaths(String path) {
-        HttpAnswer answer = get(path);
+        HttpResponse answer = get(path);
         assertThat(answer.status()).isEqualTo(404);
         assertThat(body(answer)).isEqualTo("404 page not found\n");
         assertThat(answer.headers()).containsEntry("X-Content-Type-Options", "nosniff");
@@ -163,7 +164,7 @@ class PagesTest {
 
     @Test
     void shouldAnswerOptionsForAnyPath() {
-        HttpAnswer answer = ask(router, "OPTIONS", "/nope");
+        HttpResponse answer = ask(router, "OPTIONS", "/nope");
         assertThat(answer.status()).isEqualTo(200);
         assertThat(answer.body()).isEmpty();
         assertThat(answer.headers())
@@ -187,7 +188,7 @@ class PagesTest {
         for (String host : List.of("etcd.test", "etcd.test:2379", "[::1]:2379")) {
             assertThat(ask(strict, "GET", "/", "host", host).status()).as(host).isEqualTo(404);
         }
-        HttpAnswer refused = ask(strict, "GET", "/version", "host", "evil:2379");
+        HttpResponse refused = ask(strict, "GET", "/version", "host", "evil:2379");
         assertThat(refused.status()).isEqualTo(421);
         assertThat(body(refused)).contains("Host header was unrecognized").contains("evil");
         assertThat(refused.headers()).doesNotContainKey("Access-Control-Allow-Origin");
@@ -196,7 +197,7 @@ class PagesTest {
     @Test
     void shouldBeHealthy() {
         for (String path : List.of("/health", "/health?serializable=true", "/health?exclude=NOSPACE")) {
-            HttpAnswer answer = get(path);
+            HttpResponse answer = get(path);
             assertThat(answer.status()).isEqualTo(200);
             assertThat(body(answer)).isEqualTo("{\"health\":\"true\",\"reason\":\"\"}");
         }
@@ -204,7 +205,7 @@ class PagesTest {
     }
 
     private void expectUnhealthy(String path, String reason) {
-        HttpAnswer answer = get(path);
+        HttpResponse answer = get(path);
         assertThat(answer.status()).as(path).isEqualTo(503);
         assertThat(body(answer)).isEqualTo("{\"health\":\"false\",\"reason\":\"" + reason + "\"}\n");
     }
@@ -247,7 +248,7 @@ class PagesTest {
                 "/readyz/data_corruption?verbose | [+]data_corruption ok;ok;",
             })
     void shouldBeAliveAndReady(String path, String expected) {
-        HttpAnswer answer = get(path);
+        HttpResponse answer = get(path);
         assertThat(answer.status()).isEqualTo(200);
         assertThat(body(answer)).isEqualTo(expected.replace(';', '\n'));
         assertThat(answer.headers())
@@ -261,7 +262,7 @@ class PagesTest {
         assertThat(get("/readyz").status()).isEqualTo(200);
         server.alarms = EnumSet.of(HealthSource.Alarm.CORRUPT);
         server.learner = true;
-        HttpAnswer answer = get("/readyz?exclude=linearizable_read");
+        HttpResponse answer = get("/readyz?exclude=linearizable_read");
         assertThat(answer.status()).isEqualTo(503);
         assertThat(body(answer))
                 .startsWith("[-]data_corruption failed: alarm activated: CORRUPT\n[+]serializable_read ok\n"
@@ -272,11 +273,11 @@ class PagesTest {
 
     @Test
     void shouldShowMetricsPlainOrPacked() throws IOException {
-        HttpAnswer plain = ask(router, "POST", "/metrics");
+        HttpResponse plain = ask(router, "POST", "/metrics");
         assertThat(body(plain)).isEqualTo("a 1\n");
         assertThat(plain.headers())
                 .containsEntry("Content-Type", "text/plain; version=0.0.4; charset=utf-8; escaping=underscores");
-        HttpAnswer packed = get("/metrics", "accept-encoding", "deflate, gzip;q=0.5");
+        HttpResponse packed = get("/metrics", "accept-encoding", "deflate, gzip;q=0.5");
         assertThat(packed.headers()).containsEntry("Content-Encoding", "gzip");
         assertThat(new GZIPInputStream(new ByteArrayInputStream(packed.body())).readAllBytes())
                 .isEqualTo("a 1\n".getBytes(StandardCharsets.UTF_8));
@@ -285,7 +286,7 @@ class PagesTest {
 
     @Test
     void shouldShowVariablesInOrder() {
-        HttpAnswer answer = get("/debug/vars");
+        HttpResponse answer = get("/debug/vars");
         assertThat(body(answer)).isEqualTo("{\n\"a\": [],\n\"b\": {\"x\":1}\n}\n");
         assertThat(answer.headers()).containsEntry("Content-Type", "application/json; charset=utf-8");
     }

@@ -28,14 +28,14 @@ import java.util.concurrent.locks.ReentrantLock;
  * quarter of the heap. A response that does not fit is rejected, and the call to the member is cancelled. Calls that
  * several clients share are not counted.
  */
-final class AnswerMemory {
+final class ResponseMemory {
     /** Messages up to this length are not counted: their total is bounded by the number of calls. */
     private static final int FREE_BYTES = 64 << 10;
 
     /** A message is held twice: as received and as encoded for the client. */
     private static final int COPIES = 2;
 
-    private static final Context.Key<AnswerMemory> CURRENT = Context.key("dev.cairn.proxy.heldAnswer");
+    private static final Context.Key<ResponseMemory> CURRENT = Context.key("dev.cairn.proxy.heldAnswer");
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Budget budget;
@@ -43,7 +43,7 @@ final class AnswerMemory {
     private long taken;
     private boolean ended;
 
-    private AnswerMemory(Budget budget) {
+    private ResponseMemory(Budget budget) {
         this.budget = budget;
     }
 
@@ -117,7 +117,7 @@ final class AnswerMemory {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            AnswerMemory held = new AnswerMemory(budget);
+            ResponseMemory held = new ResponseMemory(budget);
             Context context = Context.current().withValue(CURRENT, held);
             return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
                     Contexts.interceptCall(context, call, headers, next)) {
@@ -140,7 +140,7 @@ final class AnswerMemory {
     static final class ClientSide implements ClientInterceptor {
         @Override
         public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-            AnswerMemory held = CURRENT.get();
+            ResponseMemory held = CURRENT.get();
             if (held == null) {
                 return next.newCall(method, options);
             }
@@ -168,11 +168,11 @@ final class AnswerMemory {
 
     /** One call to a member, including its retries. */
     private static final class Counter extends ClientStreamTracer.Factory {
-        private final AnswerMemory held;
+        private final ResponseMemory held;
         private volatile Runnable refusal = () -> {};
         private volatile boolean refused;
 
-        Counter(AnswerMemory held) {
+        Counter(ResponseMemory held) {
             this.held = held;
         }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param body empty if it is streamed
  * @param stream sends the body in parts or, with status 101, handles the web socket; null for a complete response
  */
-public record HttpAnswer(
+public record HttpResponse(
         int status,
         Map<String, String> headers,
         byte[] body,
@@ -22,31 +22,31 @@ public record HttpAnswer(
     private static final String CONNECTION = "Connection";
     private static final String TEXT = "text/plain; charset=utf-8";
 
-    public static HttpAnswer of(int status, String contentType, byte[] body) {
+    public static HttpResponse of(int status, String contentType, byte[] body) {
         Map<String, String> headers = new TreeMap<>();
         headers.put("Content-Type", contentType);
-        return new HttpAnswer(status, headers, body, null);
+        return new HttpResponse(status, headers, body, null);
     }
 
-    public static HttpAnswer text(int status, String body) {
+    public static HttpResponse text(int status, String body) {
         return of(status, TEXT, body.getBytes(StandardCharsets.UTF_8));
     }
 
-    public static HttpAnswer json(int status, String body) {
+    public static HttpResponse json(int status, String body) {
         return of(status, "application/json", body.getBytes(StandardCharsets.UTF_8));
     }
 
-    public static HttpAnswer empty(int status) {
-        return new HttpAnswer(status, Map.of(), new byte[0], null);
+    public static HttpResponse empty(int status) {
+        return new HttpResponse(status, Map.of(), new byte[0], null);
     }
 
     /** A response with a streamed body. */
-    public static HttpAnswer streamed(int status, HttpStream stream) {
-        return new HttpAnswer(status, Map.of(), new byte[0], stream);
+    public static HttpResponse streamed(int status, HttpStream stream) {
+        return new HttpResponse(status, Map.of(), new byte[0], stream);
     }
 
     /** A response that turns the connection into a web socket, as the client has requested. */
-    public static HttpAnswer webSocket(HttpStream stream) {
+    public static HttpResponse webSocket(HttpStream stream) {
         return streamed(SWITCHING, stream);
     }
 
@@ -55,21 +55,21 @@ public record HttpAnswer(
     }
 
     /** A short text that browsers must not interpret as another type. */
-    public static HttpAnswer plain(int status, String body) {
+    public static HttpResponse plain(int status, String body) {
         return text(status, body).with("X-Content-Type-Options", "nosniff");
     }
 
-    public static HttpAnswer notFound() {
+    public static HttpResponse notFound() {
         return plain(404, "404 page not found\n");
     }
 
     /** The response of a read-only page to all methods except GET. */
-    public static HttpAnswer onlyGet() {
+    public static HttpResponse onlyGet() {
         return plain(405, "Method Not Allowed\n").with("Allow", "GET");
     }
 
     /** The same response, after which the connection is closed. */
-    public HttpAnswer asLast() {
+    public HttpResponse asLast() {
         return with(CONNECTION, "close");
     }
 
@@ -77,9 +77,9 @@ public record HttpAnswer(
         return headers.containsKey(CONNECTION);
     }
 
-    public HttpAnswer with(String name, String value) {
+    public HttpResponse with(String name, String value) {
         Map<String, String> more = new TreeMap<>(headers);
         more.put(name, value);
-        return new HttpAnswer(status, more, body, stream);
+        return new HttpResponse(status, more, body, stream);
     }
 }

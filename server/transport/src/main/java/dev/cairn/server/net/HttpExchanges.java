@@ -1,8 +1,8 @@
 package dev.cairn.server.net;
 
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Functions for pages that do not depend on the version of HTTP. Stateless. */
-final class PageAnswers {
-    private static final Logger LOG = LoggerFactory.getLogger(PageAnswers.class);
+final class HttpExchanges {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpExchanges.class);
     private static final DateTimeFormatter DATE =
             DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT);
 
-    private PageAnswers() {}
+    private HttpExchanges() {}
 
     /** The value of the Date header. */
     static String date() {
@@ -31,18 +31,18 @@ final class PageAnswers {
      * @param loop the event loop of the connection, on which {@code then} receives the response; called directly if the
      *     response is ready on that loop
      */
-    static void ask(HttpHandler handler, HttpRequest request, EventExecutor loop, Consumer<HttpAnswer> then) {
-        handler.handle(request).whenComplete((answer, failure) -> {
-            HttpAnswer sent = answer;
+    static void handle(HttpHandler handler, HttpRequest request, EventExecutor loop, Consumer<HttpResponse> then) {
+        handler.handle(request).whenComplete((response, failure) -> {
+            HttpResponse sent = response;
             if (failure != null || sent == null) {
                 LOG.atError()
                         .setMessage("HTTP request failed")
                         .addKeyValue("path", request.path())
                         .setCause(failure)
                         .log();
-                sent = HttpAnswer.plain(500, "Internal Server Error\n");
+                sent = HttpResponse.plain(500, "Internal Server Error\n");
             }
-            HttpAnswer complete = sent;
+            HttpResponse complete = sent;
             if (loop.inEventLoop()) {
                 then.accept(complete);
             } else {

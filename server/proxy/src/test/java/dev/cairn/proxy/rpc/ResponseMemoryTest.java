@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A client, a proxy that forwards calls, and a member whose response has as many bytes as the limit in the request. */
 @Timeout(60)
-class AnswerMemoryTest {
+class ResponseMemoryTest {
     private final Deque<Runnable> opened = new ArrayDeque<>();
 
     @AfterEach
@@ -53,7 +53,7 @@ class AnswerMemoryTest {
         return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     }
 
-    private KVGrpc.KVBlockingStub start(AnswerMemory.Budget budget) throws Exception {
+    private KVGrpc.KVBlockingStub start(ResponseMemory.Budget budget) throws Exception {
         Server member = server().addService(new KVGrpc.KVImplBase() {
                     @Override
                     public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
@@ -67,17 +67,17 @@ class AnswerMemoryTest {
                 .build()
                 .start();
         opened.push(member::shutdownNow);
-        Channel members = ClientInterceptors.intercept(connect(member), new AnswerMemory.ClientSide());
+        Channel members = ClientInterceptors.intercept(connect(member), new ResponseMemory.ClientSide());
         Server proxy = server().addService(ServerInterceptors.intercept(
                         PassThroughService.of(KVGrpc.getServiceDescriptor(), members, Map.of()),
-                        new AnswerMemory.ServerSide(budget)))
+                        new ResponseMemory.ServerSide(budget)))
                 .build()
                 .start();
         opened.push(proxy::shutdownNow);
         return KVGrpc.newBlockingStub(connect(proxy));
     }
 
-    private static void awaitEmpty(AnswerMemory.Budget budget) throws InterruptedException {
+    private static void awaitEmpty(ResponseMemory.Budget budget) throws InterruptedException {
         while (budget.taken() != 0) {
             TimeUnit.MILLISECONDS.sleep(1);
         }
@@ -89,7 +89,7 @@ class AnswerMemoryTest {
 
     @Test
     void shouldRefuseWhatDoesNotFitAndGiveBackWhatItTook() throws Exception {
-        AnswerMemory.Budget budget = new AnswerMemory.Budget(4_000_000);
+        ResponseMemory.Budget budget = new ResponseMemory.Budget(4_000_000);
         KVGrpc.KVBlockingStub kv = start(budget);
         for (int i = 0; i < 5; i++) {
             assertThat(kv.range(bytes(1_500_000)).getKvs(0).getValue().size()).isEqualTo(1_500_000);
@@ -105,7 +105,7 @@ class AnswerMemoryTest {
 
     @Test
     void shouldNotCountShortAnswers() throws Exception {
-        KVGrpc.KVBlockingStub kv = start(new AnswerMemory.Budget(0));
+        KVGrpc.KVBlockingStub kv = start(new ResponseMemory.Budget(0));
         assertThat(kv.range(bytes(60_000)).getKvsCount()).isEqualTo(1);
     }
 }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** A text that is generated piece by piece, as the connection accepts it. Confined to the event loop of its call. */
-interface JsonText extends AutoCloseable {
+interface JsonChunks extends AutoCloseable {
     /**
      * Returns the next piece, encoded; null after the last.
      *
@@ -17,8 +17,8 @@ interface JsonText extends AutoCloseable {
     void close();
 
     /** Returns a text with a single piece. */
-    static JsonText of(byte[] text) {
-        return new JsonText() {
+    static JsonChunks of(byte[] text) {
+        return new JsonChunks() {
             private byte @Nullable [] left = text;
 
             @Override

@@ -1,7 +1,7 @@
 package dev.cairn.server.gateway;
 
 import com.google.protobuf.Message;
-import dev.cairn.server.http.HttpAnswer;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.HttpStream;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the responses of calls to HTTP responses. */
-final class Answers {
+final class HttpResponses {
     static final Status NOT_FOUND = Status.NOT_FOUND.withDescription("Not Found");
     static final Status METHOD_NOT_ALLOWED = Status.UNIMPLEMENTED.withDescription("Method Not Allowed");
 
@@ -17,23 +17,23 @@ final class Answers {
     private static final String JSON = "application/json";
     private static final int OK = 200;
 
-    private Answers() {}
+    private HttpResponses() {}
 
     /** The response to a call that failed before its first message. */
-    static HttpAnswer error(Status failure) {
-        return withReason(HttpAnswer.of(httpStatus(failure.getCode()), JSON, MessageWriter.error(failure)), failure);
+    static HttpResponse error(Status failure) {
+        return withReason(HttpResponse.of(httpStatus(failure.getCode()), JSON, MessageWriter.error(failure)), failure);
     }
 
-    private static HttpAnswer withReason(HttpAnswer answer, Status failure) {
+    private static HttpResponse withReason(HttpResponse reply, Status failure) {
         String text = failure.getDescription();
         return failure.getCode() == Status.Code.UNAUTHENTICATED && text != null
-                ? answer.with("WWW-Authenticate", text)
-                : answer;
+                ? reply.with("WWW-Authenticate", text)
+                : reply;
     }
 
     /** Adds the header for the content type of the gRPC response, as etcd does for responses from a service. */
-    private static HttpAnswer fromService(HttpAnswer answer) {
-        return answer.with("Grpc-Metadata-Content-Type", "application/grpc");
+    private static HttpResponse fromService(HttpResponse reply) {
+        return reply.with("Grpc-Metadata-Content-Type", "application/grpc");
     }
 
     static int httpStatus(Status.Code code) {
@@ -55,12 +55,12 @@ final class Answers {
 
     /** A response whose body is written from a queue. Confined to the connection's event loop. */
     private abstract static class Queued implements GatewayCall.Output, HttpStream {
-        final CompletableFuture<HttpAnswer> answer;
-        final AnswerQueue queue;
+        final CompletableFuture<HttpResponse> reply;
+        final ResponseQueue queue;
 
-        Queued(CompletableFuture<HttpAnswer> answer, Executor eventLoop) {
-            this.answer = answer;
-            this.queue = new AnswerQueue(eventLoop);
+        Queued(CompletableFuture<HttpResponse> reply, Executor eventLoop) {
+            this.reply = reply;
+            this.queue = new ResponseQueue(eventLoop);
         }
 
         @Override
@@ -84,8 +84,8 @@ final class Answers {
         private @Nullable Message message;
         private boolean isLong;
 
-        One(CompletableFuture<HttpAnswer> answer, Executor eventLoop) {
-            super(answer, eventLoop);
+        One(CompletableFuture<HttpResponse> reply, Executor eventLoop) {
+            super(reply, eventLoop);
         }
 
         @Override
@@ -101,7 +101,7 @@ final class Answers {
         @Override
         public void message(LongMessage response) {
             isLong = true;
-            queue.add(MessageWriter.answer(response));
+            queue.add(MessageWriter.response(response));
         }
 
         @Override
@@ -109,12 +109,12 @@ final class Answers {
             Message response = message;
             if (status.isOk() && isLong) {
                 queue.end();
-                answer.complete(fromService(HttpAnswer.streamed(OK, this).with(CONTENT_TYPE, JSON)));
+                reply.complete(fromService(HttpResponse.streamed(OK, this).with(CONTENT_TYPE, JSON)));
             } else if (status.isOk() && response != null) {
-                answer.complete(fromService(HttpAnswer.of(OK, JSON, MessageWriter.answer(response))));
+                reply.complete(fromService(HttpResponse.of(OK, JSON, MessageWriter.response(response))));
             } else {
                 queue.cancel();
-                answer.complete(error(status.isOk() ? Status.INTERNAL : status));
+                reply.complete(error(status.isOk() ? Status.INTERNAL : status));
             }
         }
     }
@@ -127,8 +127,8 @@ final class Answers {
         /** Volatile because services read it from their own threads. */
         private volatile boolean headersSent;
 
-        Lines(CompletableFuture<HttpAnswer> answer, Executor eventLoop) {
-            super(answer, eventLoop);
+        Lines(CompletableFuture<HttpResponse> reply, Executor eventLoop) {
+            super(reply, eventLoop);
         }
 
         /** Sets the task that runs when the connection accepts more. */
@@ -143,7 +143,7 @@ final class Answers {
 
         @Override
         public void message(Message response) {
-            line(JsonText.of(MessageWriter.line(response)));
+            line(JsonChunks.of(MessageWriter.line(response)));
         }
 
         @Override
@@ -151,28 +151,28 @@ final class Answers {
             line(MessageWriter.result(response, "\n"));
         }
 
-        private void line(JsonText text) {
+        private void line(JsonChunks text) {
             queue.add(text);
             if (!headersSent) {
-                head(fromService(HttpAnswer.streamed(OK, this).with(CONTENT_TYPE, JSON)));
+                head(fromService(HttpResponse.streamed(OK, this).with(CONTENT_TYPE, JSON)));
             }
         }
 
         @Override
         public void close(Status status) {
             if (!status.isOk()) {
-                queue.add(JsonText.of(MessageWriter.errorLine(status)));
+                queue.add(JsonChunks.of(MessageWriter.errorLine(status)));
             }
             queue.end();
             if (!headersSent) {
-                HttpAnswer head = HttpAnswer.streamed(httpStatus(status.getCode()), this);
+                HttpResponse head = HttpResponse.streamed(httpStatus(status.getCode()), this);
                 head(status.isOk() ? head : head.with(CONTENT_TYPE, JSON));
             }
         }
 
-        private void head(HttpAnswer answered) {
+        private void head(HttpResponse responded) {
             headersSent = true;
-            answer.complete(answered);
+            reply.complete(responded);
         }
     }
 }

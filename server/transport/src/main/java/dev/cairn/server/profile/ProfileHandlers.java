@@ -1,9 +1,9 @@
 package dev.cairn.server.profile;
 
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpHandler;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import dev.cairn.server.http.Router;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +21,7 @@ import javax.management.JMException;
  * process: thread stacks for {@code goroutine}, objects by class for {@code heap}, flight recordings for
  * {@code profile} and {@code trace}. Thread-safe.
  */
-public final class ProfilePages {
+public final class ProfileHandlers {
     private static final String PREFIX = "/debug/pprof/";
     private static final Duration PROFILE_LENGTH = Duration.ofSeconds(30);
     private static final Duration TRACE_LENGTH = Duration.ofSeconds(1);
@@ -56,7 +56,7 @@ public final class ProfilePages {
      * @param executor runs slow reports; one thread is enough
      * @param commandLine the command line of the process
      */
-    public ProfilePages(Executor executor, List<String> commandLine) {
+    public ProfileHandlers(Executor executor, List<String> commandLine) {
         this.executor = executor;
         this.recorder = new FlightRecorder(executor);
         this.commandLine = List.copyOf(commandLine);
@@ -72,30 +72,30 @@ public final class ProfilePages {
                 PREFIX,
                 request -> CompletableFuture.completedFuture(
                         request.path().equals(PREFIX)
-                                ? page("text/html; charset=utf-8", INDEX)
-                                : HttpAnswer.plain(404, "Unknown profile\n")));
+                                ? ok("text/html; charset=utf-8", INDEX)
+                                : HttpResponse.plain(404, "Unknown profile\n")));
         report(router, "goroutine", request -> () -> Diagnostics.threads(false));
         report(router, "block", request -> () -> Diagnostics.threads(true));
         report(router, "mutex", request -> () -> Diagnostics.threads(true));
-        report(router, "threadcreate", request -> ProfilePages::threadNames);
+        report(router, "threadcreate", request -> ProfileHandlers::threadNames);
         report(router, "heap", request -> () -> Diagnostics.heap(wantsCollection(request)));
         report(router, "allocs", request -> () -> Diagnostics.heap(wantsCollection(request)));
-        add(router, "cmdline", request -> done(page("text/plain; charset=utf-8", String.join("\0", commandLine))));
-        add(router, "symbol", request -> done(page("text/plain; charset=utf-8", "num_symbols: 0\n")));
+        add(router, "cmdline", request -> done(ok("text/plain; charset=utf-8", String.join("\0", commandLine))));
+        add(router, "symbol", request -> done(ok("text/plain; charset=utf-8", "num_symbols: 0\n")));
         add(router, "profile", request -> recording(request, "profile", PROFILE_LENGTH));
         add(router, "trace", request -> recording(request, "default", TRACE_LENGTH));
     }
 
-    private static void add(Router router, String name, HttpHandler page) {
-        router.any(PREFIX + name, page);
+    private static void add(Router router, String name, HttpHandler ok) {
+        router.any(PREFIX + name, ok);
     }
 
-    private static CompletionStage<HttpAnswer> done(HttpAnswer answer) {
-        return CompletableFuture.completedFuture(answer);
+    private static CompletionStage<HttpResponse> done(HttpResponse response) {
+        return CompletableFuture.completedFuture(response);
     }
 
-    private static HttpAnswer page(String type, String text) {
-        return HttpAnswer.of(200, type, text.getBytes(StandardCharsets.UTF_8))
+    private static HttpResponse ok(String type, String text) {
+        return HttpResponse.of(200, type, text.getBytes(StandardCharsets.UTF_8))
                 .with("X-Content-Type-Options", "nosniff");
     }
 
@@ -106,21 +106,21 @@ public final class ProfilePages {
     private void report(Router router, String name, Reports reports) {
         add(router, name, request -> {
             Report report = reports.of(request);
-            CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+            CompletableFuture<HttpResponse> response = new CompletableFuture<>();
             try {
-                executor.execute(() -> answer.complete(made(report)));
+                executor.execute(() -> response.complete(generate(report)));
             } catch (RejectedExecutionException e) {
-                answer.complete(HttpAnswer.plain(503, "too many requests\n"));
+                response.complete(HttpResponse.plain(503, "too many requests\n"));
             }
-            return answer;
+            return response;
         });
     }
 
-    private static HttpAnswer made(Report report) {
+    private static HttpResponse generate(Report report) {
         try {
-            return page("text/plain; charset=utf-8", report.make());
+            return ok("text/plain; charset=utf-8", report.make());
         } catch (JMException | RuntimeException | LinkageError e) {
-            return HttpAnswer.plain(501, "not supported by this Java runtime: " + e + "\n");
+            return HttpResponse.plain(501, "not supported by this Java runtime: " + e + "\n");
         }
     }
 
@@ -139,10 +139,10 @@ public final class ProfilePages {
         return lines.toString();
     }
 
-    private CompletionStage<HttpAnswer> recording(HttpRequest request, String settings, Duration usual) {
+    private CompletionStage<HttpResponse> recording(HttpRequest request, String settings, Duration usual) {
         FlightRecorder.Session session = recorder.record(settings, length(request, usual));
         if (session == null) {
-            return done(HttpAnswer.plain(500, "Could not enable profiling: a recording is already in progress\n"));
+            return done(HttpResponse.plain(500, "Could not enable profiling: a recording is already in progress\n"));
         }
         HttpConnection connection = request.connection();
         if (connection != null) {
@@ -150,24 +150,24 @@ public final class ProfilePages {
         }
         return session.file().handle((file, failure) -> {
             if (failure != null || file == null) {
-                return HttpAnswer.plain(500, "Could not enable profiling: " + failure + "\n");
+                return HttpResponse.plain(500, "Could not enable profiling: " + failure + "\n");
             }
             return sent(file, connection);
         });
     }
 
-    private static HttpAnswer sent(Path file, @org.jspecify.annotations.Nullable HttpConnection connection) {
+    private static HttpResponse sent(Path file, @org.jspecify.annotations.Nullable HttpConnection connection) {
         try {
             FileBody body = new FileBody(file);
             if (connection != null) {
                 connection.eventLoop().execute(() -> connection.whenLost(body::close));
             }
-            return HttpAnswer.streamed(200, body)
+            return HttpResponse.streamed(200, body)
                     .with("Content-Type", "application/octet-stream")
                     .with("Content-Disposition", "attachment; filename=\"" + file.getFileName() + "\"")
                     .with("X-Content-Type-Options", "nosniff");
         } catch (IOException e) {
-            return HttpAnswer.plain(500, "Could not read the recording: " + e + "\n");
+            return HttpResponse.plain(500, "Could not read the recording: " + e + "\n");
         }
     }
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.server.config.CommandLine;
 import dev.cairn.server.config.Outcome;
 import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.http.HttpAnswer;
 import dev.cairn.server.http.HttpConnection;
 import dev.cairn.server.http.HttpRequest;
+import dev.cairn.server.http.HttpResponse;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.HashMap;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** No connection is made: the addresses are only values in requests. */
-class ConsolePagesTest {
+class ConsoleHandlerTest {
     private record Connection(SocketAddress remoteAddress, SocketAddress localAddress) implements HttpConnection {
         @Override
         public ScheduledExecutorService eventLoop() {
@@ -47,7 +47,7 @@ class ConsolePagesTest {
         "read, 127.0.0.1, GET, '', host=rebound.invalid:2379, 421",
         "read, 127.0.0.1, GET, '', host=Listed.invalid, 200",
         "read, 127.0.0.1, GET, '', host=[::1]:2379, 200",
-        "read, 127.0.0.1, GET, ConsolePages.class, '', 404",
+        "read, 127.0.0.1, GET, ConsoleHandler.class, '', 404",
         "read, 127.0.0.1, GET, ../console/app.js, '', 404",
         "'', 127.0.0.1, POST, api/kv/range, '', 204",
         "'', 127.0.0.1, POST, api/kv/txn, '', 403",
@@ -63,7 +63,8 @@ class ConsolePagesTest {
         ServerConfig config = ((Outcome.Start)
                         CommandLine.read(List.of("--console=" + mode, "--host-whitelist=*,listed.invalid"), Map.of()))
                 .config();
-        ConsolePages pages = new ConsolePages(config, call -> CompletableFuture.completedFuture(HttpAnswer.empty(204)));
+        ConsoleHandler pages =
+                new ConsoleHandler(config, call -> CompletableFuture.completedFuture(HttpResponse.empty(204)));
         Map<String, List<String>> headers =
                 new HashMap<>(Map.of("host", List.of("localhost:2379"), "origin", List.of("http://localhost:2379")));
         if (!header.isEmpty()) {
@@ -71,9 +72,9 @@ class ConsolePagesTest {
         }
         InetSocketAddress socket = new InetSocketAddress(address, 2379);
 
-        HttpAnswer answer = pages.handle(HttpRequest.of(
+        HttpResponse answer = pages.handle(HttpRequest.of(
                         method,
-                        ConsolePages.PREFIX + path,
+                        ConsoleHandler.PREFIX + path,
                         headers,
                         new byte[0],
                         false,

@@ -7,20 +7,20 @@ import java.util.function.Consumer;
  * Receives the single response of a call, or its error, so that it can be processed before it is forwarded. Confined to
  * the threads on which the call is answered.
  */
-abstract class Answer<A> implements StreamObserver<A> {
+abstract class UnaryResponse<A> implements StreamObserver<A> {
     private final StreamObserver<?> observer;
 
     /** @param observer receives errors and the completion */
-    Answer(StreamObserver<?> observer) {
+    UnaryResponse(StreamObserver<?> observer) {
         this.observer = observer;
     }
 
     /** Passes each response to the consumer, and errors and the completion to the observer. */
-    static <A> Answer<A> to(StreamObserver<?> observer, Consumer<A> consumer) {
-        return new Answer<>(observer) {
+    static <A> UnaryResponse<A> to(StreamObserver<?> observer, Consumer<A> consumer) {
+        return new UnaryResponse<>(observer) {
             @Override
-            public void onNext(A answer) {
-                consumer.accept(answer);
+            public void onNext(A response) {
+                consumer.accept(response);
             }
         };
     }

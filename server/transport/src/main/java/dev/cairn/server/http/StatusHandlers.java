@@ -14,13 +14,13 @@ import java.util.function.Supplier;
 import java.util.zip.GZIPOutputStream;
 
 /** Read-only pages: version, metrics, variables. Thread-safe. */
-public final class Pages {
+public final class StatusHandlers {
     /** The values of {@code /version}. The last two change while a cluster forms. */
     public record Versions(String server, String cluster, String storage) {}
 
     private static final String METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
-    private Pages() {}
+    private StatusHandlers() {}
 
     public static void addVersion(Router router, Supplier<Versions> versions) {
         router.get("/version", request -> {
@@ -28,7 +28,7 @@ public final class Pages {
             JsonWriter json = new JsonWriter().beginObject();
             json.field("etcdserver", now.server()).field("etcdcluster", now.cluster());
             json.field("storage", now.storage()).endObject();
-            return CompletableFuture.completedFuture(HttpAnswer.json(200, json.toString()));
+            return CompletableFuture.completedFuture(HttpResponse.json(200, json.toString()));
         });
     }
 
@@ -43,8 +43,8 @@ public final class Pages {
                 request -> metrics.get().thenApply(text -> {
                     byte[] body = text.getBytes(StandardCharsets.UTF_8);
                     return acceptsGzip(request)
-                            ? HttpAnswer.of(200, METRICS_TYPE, gzip(body)).with("Content-Encoding", "gzip")
-                            : HttpAnswer.of(200, METRICS_TYPE, body);
+                            ? HttpResponse.of(200, METRICS_TYPE, gzip(body)).with("Content-Encoding", "gzip")
+                            : HttpResponse.of(200, METRICS_TYPE, body);
                 }));
     }
 
@@ -54,10 +54,10 @@ public final class Pages {
      * @param variables called for each request
      */
     public static void addVariables(Router router, Supplier<CompletionStage<Map<String, String>>> variables) {
-        router.get("/debug/vars", request -> variables.get().thenApply(Pages::variables));
+        router.get("/debug/vars", request -> variables.get().thenApply(StatusHandlers::variables));
     }
 
-    private static HttpAnswer variables(Map<String, String> variables) {
+    private static HttpResponse variables(Map<String, String> variables) {
         StringBuilder json = new StringBuilder("{\n");
         String divider = "";
         for (Map.Entry<String, String> variable : new java.util.TreeMap<>(variables).entrySet()) {
@@ -68,7 +68,7 @@ public final class Pages {
             divider = ",\n";
         }
         byte[] body = json.append("\n}\n").toString().getBytes(StandardCharsets.UTF_8);
-        return HttpAnswer.of(200, "application/json; charset=utf-8", body);
+        return HttpResponse.of(200, "application/json; charset=utf-8", body);
     }
 
     private static boolean acceptsGzip(HttpRequest request) {

@@ -15,14 +15,14 @@ import org.slf4j.LoggerFactory;
  * <p>The queue is bounded by the services, which wait while a text is being written. After {@link #ROUND_BYTES}, the
  * event loop first serves its other connections.
  */
-final class AnswerQueue {
-    private static final Logger LOG = LoggerFactory.getLogger(AnswerQueue.class);
+final class ResponseQueue {
+    private static final Logger LOG = LoggerFactory.getLogger(ResponseQueue.class);
 
     /** Maximum number of bytes written without a break. */
     private static final int ROUND_BYTES = 128 << 10;
 
     private final Executor eventLoop;
-    private final ArrayDeque<JsonText> texts = new ArrayDeque<>();
+    private final ArrayDeque<JsonChunks> texts = new ArrayDeque<>();
 
     /**
      * The next piece. It is read ahead because the last piece of a text must be marked: on a web socket, each text is
@@ -36,7 +36,7 @@ final class AnswerQueue {
     private boolean resuming;
     private Runnable onReady = () -> {};
 
-    AnswerQueue(Executor eventLoop) {
+    ResponseQueue(Executor eventLoop) {
         this.eventLoop = eventLoop;
     }
 
@@ -63,7 +63,7 @@ final class AnswerQueue {
         onReady.run();
     }
 
-    void add(JsonText text) {
+    void add(JsonChunks text) {
         if (ending) {
             text.close();
             return;
@@ -86,7 +86,7 @@ final class AnswerQueue {
         ending = true;
         sink = null;
         piece = null;
-        texts.forEach(JsonText::close);
+        texts.forEach(JsonChunks::close);
         texts.clear();
     }
 
@@ -111,7 +111,7 @@ final class AnswerQueue {
 
     private void write(HttpStream.Sink to) throws IOException {
         int written = 0;
-        for (JsonText text = texts.peek(); text != null; text = texts.peek()) {
+        for (JsonChunks text = texts.peek(); text != null; text = texts.peek()) {
             byte[] next = piece == null ? text.next() : piece;
             while (next != null) {
                 // A complete text is sent at once; if the reader is slow, the rest waits.
