@@ -3,6 +3,8 @@ package dev.cairn.it.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
@@ -86,6 +88,7 @@ class MembershipTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldDowngradeAsEtcdDoes() {
         List<String> outcomes = onBoth(Session::downgrade);
 
@@ -99,6 +102,7 @@ class MembershipTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldLoseItsQuorumToAVoterThatNeverComes() {
         List<String> outcomes = onBoth(session -> {
             session.outcome("add", () -> session.add(false, OTHER_URL));
@@ -143,16 +147,17 @@ class MembershipTest {
         void run(Session session);
     }
 
-    /** Runs the script on both servers; returns the results of the real etcd. */
+    /** Runs the script on both servers concurrently; returns the results of the real etcd. */
     private List<String> onBoth(Script script) {
-        List<List<String>> outcomes = new ArrayList<>();
-        for (Path binary : List.of(Programs.ours(), Programs.real("etcd"))) {
-            try (ServerProcess server = ServerProcess.start(binary, directory.resolve("server" + outcomes.size()));
+        Path real = Programs.real("etcd");
+        List<List<String>> outcomes = Parallel.map(List.of(Programs.ours(), real), program -> {
+            String name = program.equals(real) ? "real" : "ours";
+            try (ServerProcess server = ServerProcess.start(program, directory.resolve(name));
                     Session session = new Session(server)) {
                 script.run(session);
-                outcomes.add(session.outcomes);
+                return session.outcomes;
             }
-        }
+        });
         assertThat(outcomes.get(0)).isEqualTo(outcomes.get(1));
         return outcomes.get(1);
     }

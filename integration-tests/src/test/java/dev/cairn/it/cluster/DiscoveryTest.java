@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.charset.StandardCharsets;
@@ -40,8 +41,8 @@ class DiscoveryTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void shouldFoundOneClusterOfBothMakes(boolean ourService) {
-        try (ServerProcess service =
-                        ServerProcess.start(ourService ? Group.ours() : Group.real(), directory.resolve("service"));
+        try (ServerProcess service = ServerProcess.start(
+                        ourService ? Group.ours() : Group.real(), directory.resolve("service"), QuickElection.and());
                 Group group = Group.found(directory)) {
             size(service, "one", "3");
             for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
@@ -85,7 +86,8 @@ class DiscoveryTest {
 
     @Test
     void shouldRefuseWhatEtcdRefuses() {
-        try (ServerProcess service = ServerProcess.start(Group.real(), directory.resolve("service"));
+        try (ServerProcess service =
+                        ServerProcess.start(Group.real(), directory.resolve("service"), QuickElection.and());
                 Group group = Group.found(directory)) {
             size(service, "bad", "x");
             size(service, "none", "0");
@@ -107,6 +109,7 @@ class DiscoveryTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldWaitForTheService() {
         try (ServerProcess service = ServerProcess.prepare(Group.ours(), directory.resolve("service"))
                         .reserve();
@@ -170,7 +173,8 @@ class DiscoveryTest {
 
     @Test
     void shouldNotFoundAClusterWithoutItself() {
-        try (ServerProcess service = ServerProcess.start(Group.ours(), directory.resolve("service"));
+        try (ServerProcess service =
+                        ServerProcess.start(Group.ours(), directory.resolve("service"), QuickElection.and());
                 Group group = Group.found(directory)) {
             size(service, "t", "2");
             List<CompletableFuture<String>> ends = new ArrayList<>();

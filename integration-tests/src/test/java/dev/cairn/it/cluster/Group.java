@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Network;
 import dev.cairn.it.process.Programs;
@@ -18,7 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -117,11 +117,7 @@ public final class Group implements AutoCloseable {
 
     /** Starts these members concurrently and waits until all are ready. */
     public void start(int... which) {
-        List<CompletableFuture<Void>> starting = new ArrayList<>();
-        for (int member : which) {
-            starting.add(CompletableFuture.runAsync(members.get(member)::start));
-        }
-        starting.forEach(CompletableFuture::join);
+        Parallel.forEach(IntStream.of(which).mapToObj(members::get).toList(), ServerProcess::start);
     }
 
     public ServerProcess member(int member) {

@@ -3,6 +3,7 @@ package dev.cairn.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.parallel.MostlyWaits;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +23,7 @@ class MembershipOfGroupsTest {
     Path directory;
 
     @Test
+    @MostlyWaits
     void shouldGrowFromOneToThreeAndShrinkAgain() {
         try (Group group = Group.found(directory, Group.ours())) {
             group.ctlUntilDone(0, "put", "alone", "v");
@@ -50,6 +52,7 @@ class MembershipOfGroupsTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldPromoteALearnerWhoeverIsAsked() {
         try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
             group.ctlUntilDone(0, "put", "k", "v");
@@ -83,6 +86,7 @@ class MembershipOfGroupsTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldTellAMemberWithoutItsDataTheWayBack() {
         try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
             group.ctlUntilDone(0, "put", "k", "v");

@@ -2,6 +2,7 @@ package dev.cairn.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
@@ -36,6 +37,7 @@ class StallTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldBeAliveButNotReadyWhileItsLogStandsStill() {
         try (ServerProcess server =
                 ServerProcess.prepare(Group.ours(), directory).withFailPoints()) {

@@ -7,6 +7,7 @@ import static dev.cairn.it.locks.Session.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.Compare;
@@ -153,6 +154,7 @@ class LockPromisesTest {
 
     /** In etcd, the lease of such a call expires after a minute, so that the call waits in vain. */
     @Test
+    @MostlyWaits
     void shouldKeepTheLeaseOfAWaitingCallAlive() throws Exception {
         LockResponse held = get(client.lock("l", client.grant(1)));
         ListenableFuture<LockResponse> waiting = client.lock("l", 0);

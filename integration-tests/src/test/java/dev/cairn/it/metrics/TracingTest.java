@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -171,6 +172,7 @@ class TracingTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldSendTheSpansThatEtcdSends(@TempDir Path directory) {
         try (Collector real = new Collector();
                 Collector ours = new Collector()) {
@@ -194,6 +196,7 @@ class TracingTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldTraceEveryCallWhenAskedToTheGatewaysToo(@TempDir Path directory) {
         try (Collector real = new Collector();
                 Collector ours = new Collector()) {

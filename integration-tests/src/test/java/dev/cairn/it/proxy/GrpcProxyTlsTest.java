@@ -2,6 +2,7 @@ package dev.cairn.it.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -46,6 +47,7 @@ class GrpcProxyTlsTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldSpeakTlsOnBothSides() throws Exception {
         try (ServerProcess server = secured();
                 ProxyProcess proxy = ProxyProcess.start(
@@ -96,6 +98,7 @@ class GrpcProxyTlsTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldNotTrustMembersOfAnotherAuthority() throws Exception {
         try (ServerProcess server = secured();
                 ProxyProcess distrusting = ProxyProcess.start(

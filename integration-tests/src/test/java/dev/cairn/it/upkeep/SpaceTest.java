@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
@@ -92,6 +93,7 @@ class SpaceTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldLeaveAnAlarmThatWasRaisedByHand() {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory);
                 Client client = new Client(server)) {

@@ -15,6 +15,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,10 +29,21 @@ class KeysClusterTest {
     private static final int CLIENTS = 9;
     private static final int ROUNDS = 40;
 
-    @TempDir
-    Path directory;
+    /** Shared by the tests that leave all members running. They use different keys. */
+    private static Group group;
 
-    private Group three() {
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        group = three(directory);
+        group.awaitLeader();
+    }
+
+    @AfterAll
+    static void stop() {
+        group.close();
+    }
+
+    private static Group three(Path directory) {
         return Group.found(directory, List.of(), Group.ours(), Group.ours(), Group.ours());
     }
 
@@ -42,7 +55,7 @@ class KeysClusterTest {
         void run(V2Client client, int number);
     }
 
-    private static void byMany(Group group, Work work) throws Exception {
+    private static void byMany(Work work) throws Exception {
         ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
         try {
             List<Future<?>> all = new ArrayList<>();
@@ -64,98 +77,89 @@ class KeysClusterTest {
 
     @Test
     void shouldCountExactlyHoweverManyCompareAndSwap() throws Exception {
-        try (Group group = three()) {
-            group.ctlUntilDone(0, "put", "ready", "1");
-            assertThat(client(group, 0).put("/counter", "value=0").status()).isEqualTo(201);
-            byMany(group, (client, number) -> {
-                for (int done = 0; done < ROUNDS; ) {
-                    JsonObject now = node(client.get("/counter?quorum=" + (number % 2 == 0)));
-                    if (now == null) {
-                        // This member has not applied the first write yet.
-                        continue;
-                    }
-                    int value = now.get("value").getAsInt();
-                    // Alternates between value and index; no value occurs twice.
-                    String condition = done % 2 == 0
-                            ? "prevValue=" + value
-                            : "prevIndex=" + now.get("modifiedIndex").getAsLong();
-                    V2Client.Answer answer = client.put("/counter?" + condition, "value=" + (value + 1));
-                    assertThat(answer.status()).as(answer.body()).isIn(200, 412);
-                    done += answer.status() == 200 ? 1 : 0;
+        assertThat(client(group, 0).put("/counter", "value=0").status()).isEqualTo(201);
+        byMany((client, number) -> {
+            for (int done = 0; done < ROUNDS; ) {
+                JsonObject now = node(client.get("/counter?quorum=" + (number % 2 == 0)));
+                if (now == null) {
+                    // This member has not applied the first write yet.
+                    continue;
                 }
-            });
-            assertThat(node(client(group, 0).get("/counter?quorum=true"))
-                            .get("value")
-                            .getAsInt())
-                    .isEqualTo(CLIENTS * ROUNDS);
-        }
+                int value = now.get("value").getAsInt();
+                // Alternates between value and index; no value occurs twice.
+                String condition = done % 2 == 0
+                        ? "prevValue=" + value
+                        : "prevIndex=" + now.get("modifiedIndex").getAsLong();
+                V2Client.Answer answer = client.put("/counter?" + condition, "value=" + (value + 1));
+                assertThat(answer.status()).as(answer.body()).isIn(200, 412);
+                done += answer.status() == 200 ? 1 : 0;
+            }
+        });
+        assertThat(node(client(group, 0).get("/counter?quorum=true"))
+                        .get("value")
+                        .getAsInt())
+                .isEqualTo(CLIENTS * ROUNDS);
     }
 
     @Test
     void shouldGiveEveryoneAnotherNameInOrder() throws Exception {
-        try (Group group = three()) {
-            group.ctlUntilDone(0, "put", "ready", "1");
-            byMany(group, (client, number) -> {
-                long last = 0;
-                for (int i = 0; i < ROUNDS / 2; i++) {
-                    V2Client.Answer answer = client.send("POST", "/queue", "value=" + number);
-                    assertThat(answer.status()).as(answer.body()).isEqualTo(201);
-                    String key = node(answer).get("key").getAsString();
-                    long name = Long.parseLong(key.substring("/queue/".length()));
-                    assertThat(name).isGreaterThan(last);
-                    last = name;
-                }
-            });
-            JsonObject queue = node(client(group, 1).get("/queue?quorum=true&sorted=true"));
-            assertThat(queue.getAsJsonArray("nodes")).hasSize(CLIENTS * (ROUNDS / 2));
-            long created = 0;
-            for (JsonElement one : queue.getAsJsonArray("nodes")) {
-                long next = one.getAsJsonObject().get("createdIndex").getAsLong();
-                assertThat(next).as("names rise as they were made").isGreaterThan(created);
-                created = next;
+        byMany((client, number) -> {
+            long last = 0;
+            for (int i = 0; i < ROUNDS / 2; i++) {
+                V2Client.Answer answer = client.send("POST", "/queue", "value=" + number);
+                assertThat(answer.status()).as(answer.body()).isEqualTo(201);
+                String key = node(answer).get("key").getAsString();
+                long name = Long.parseLong(key.substring("/queue/".length()));
+                assertThat(name).isGreaterThan(last);
+                last = name;
             }
+        });
+        JsonObject queue = node(client(group, 1).get("/queue?quorum=true&sorted=true"));
+        assertThat(queue.getAsJsonArray("nodes")).hasSize(CLIENTS * (ROUNDS / 2));
+        long created = 0;
+        for (JsonElement one : queue.getAsJsonArray("nodes")) {
+            long next = one.getAsJsonObject().get("createdIndex").getAsLong();
+            assertThat(next).as("names rise as they were made").isGreaterThan(created);
+            created = next;
         }
     }
 
     @Test
     void shouldCreateOnceAndKeepNoDirectoryBesideAFile() throws Exception {
-        try (Group group = three()) {
-            group.ctlUntilDone(0, "put", "ready", "1");
-            for (int round = 0; round < 10; round++) {
-                String path = "/race" + round;
-                List<Integer> files = java.util.Collections.synchronizedList(new ArrayList<>());
-                List<Integer> trees = java.util.Collections.synchronizedList(new ArrayList<>());
-                byMany(group, (client, number) -> {
-                    // Some clients create a file, some a directory.
-                    boolean tree = number % 2 == 0;
-                    V2Client.Answer answer =
-                            client.put(path + (tree ? "/in" + number : "") + "?prevExist=false", "value=1");
-                    if (answer.status() == 201) {
-                        (tree ? trees : files).add(number);
-                    }
-                });
-                assertThat(files.size() + (trees.isEmpty() ? 0 : 1))
-                        .as("%s and %s", files, trees)
-                        .isEqualTo(1);
-            }
+        for (int round = 0; round < 10; round++) {
+            String path = "/race" + round;
+            List<Integer> files = java.util.Collections.synchronizedList(new ArrayList<>());
+            List<Integer> trees = java.util.Collections.synchronizedList(new ArrayList<>());
+            byMany((client, number) -> {
+                // Some clients create a file, some a directory.
+                boolean tree = number % 2 == 0;
+                V2Client.Answer answer =
+                        client.put(path + (tree ? "/in" + number : "") + "?prevExist=false", "value=1");
+                if (answer.status() == 201) {
+                    (tree ? trees : files).add(number);
+                }
+            });
+            assertThat(files.size() + (trees.isEmpty() ? 0 : 1))
+                    .as("%s and %s", files, trees)
+                    .isEqualTo(1);
         }
     }
 
     @Test
-    void shouldTellAWaitThatBeganBeforeTheLeaderDied() throws Exception {
-        try (Group group = three()) {
-            group.ctlUntilDone(0, "put", "ready", "1");
-            int leader = group.awaitLeader();
+    void shouldTellAWaitThatBeganBeforeTheLeaderDied(@TempDir Path directory) throws Exception {
+        try (Group own = three(directory)) {
+            own.ctlUntilDone(0, "put", "ready", "1");
+            int leader = own.awaitLeader();
             int waiting = (leader + 1) % 3;
             int writing = (leader + 2) % 3;
-            V2Client.Answer first = client(group, waiting).put("/watched/a", "value=1");
-            V2Client.Wait next = client(group, waiting).await("/watched?wait=true&recursive=true");
+            V2Client.Answer first = client(own, waiting).put("/watched/a", "value=1");
+            V2Client.Wait next = client(own, waiting).await("/watched?wait=true&recursive=true");
             V2Client.Wait past =
-                    client(group, waiting).await("/watched?wait=true&recursive=true&waitIndex=" + (first.index() + 1));
-            group.member(leader).kill();
+                    client(own, waiting).await("/watched?wait=true&recursive=true&waitIndex=" + (first.index() + 1));
+            own.member(leader).kill();
             await().atMost(Duration.ofSeconds(60))
                     .until(() ->
-                            client(group, writing).put("/watched/b", "value=2").status() < 400);
+                            client(own, writing).put("/watched/b", "value=2").status() < 400);
             for (V2Client.Wait wait : List.of(next, past)) {
                 JsonObject event = JsonParser.parseString(wait.body().get(60, TimeUnit.SECONDS))
                         .getAsJsonObject();
