@@ -1,7 +1,9 @@
 package dev.cairn.it.backup;
 
+import static dev.cairn.it.backup.Etcdutl.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -9,11 +11,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,19 +34,27 @@ class EtcdutlCheckTest {
     @TempDir
     Path directory;
 
-    private static Command.Result ours(String... arguments) {
-        List<String> command = new ArrayList<>(
-                List.of(Programs.repository().resolve("bin/etcdutl").toString()));
-        command.addAll(List.of(arguments));
-        return Command.run(command, LIMIT);
+    /** The data directories of servers that were stopped or killed. Tests change only copies of them. */
+    private static Path oursStopped;
+
+    private static Path oursKilled;
+    private static Path realStopped;
+    private static Path realKilled;
+
+    @BeforeAll
+    static void createDataDirectories(@TempDir Path shared) {
+        oursStopped = data(Programs.ours(), shared.resolve("ours-stopped"), false);
+        oursKilled = data(Programs.ours(), shared.resolve("ours-killed"), true);
+        realStopped = data(Programs.real("etcd"), shared.resolve("real-stopped"), false);
+        realKilled = data(Programs.real("etcd"), shared.resolve("real-killed"), true);
     }
 
     private static String ctl(ServerProcess server, String... arguments) {
         return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
     }
 
-    private Path data(Path program, String name, boolean killed) {
-        try (ServerProcess server = ServerProcess.start(program, directory.resolve(name), "--snapshot-count=10")) {
+    private static Path data(Path program, Path place, boolean killed) {
+        try (ServerProcess server = ServerProcess.start(program, place, QuickElection.and("--snapshot-count=10"))) {
             String lease = ctl(server, "lease", "grant", "5000").split(" ")[1];
             for (int i = 0; i < 30; i++) {
                 ctl(server, "put", "key-" + i % 7, "value-" + i + "v".repeat(i * 100));
@@ -104,21 +115,17 @@ class EtcdutlCheckTest {
 
     @Test
     void shouldFindNothingWrongWithWhatServersLeaveBehind() {
-        int number = 0;
-        for (Path program : List.of(Programs.ours(), Programs.real("etcd"))) {
-            for (boolean killed : new boolean[] {true, false}) {
-                Path data = data(program, "sound" + number++, killed);
-                String found = ours("check", data.toString()).success();
-                assertThat(found).endsWith("sound\n").contains(" of cluster ");
-                // The check has not modified the directory.
-                assertThat(ours("check", data.toString()).success()).isEqualTo(found);
-            }
+        for (Path data : List.of(oursStopped, oursKilled, realStopped, realKilled)) {
+            String found = ours("check", data.toString()).success();
+            assertThat(found).endsWith("sound\n").contains(" of cluster ");
+            // The check has not modified the directory.
+            assertThat(ours("check", data.toString()).success()).isEqualTo(found);
         }
     }
 
     @Test
     void shouldNameTheDamagedRecordOfAStore() throws Exception {
-        Path data = data(Programs.ours(), "ours", false);
+        Path data = oursStopped;
         Path store = copy(data, "store");
         // The value is compressed; only its beginning is in the file literally.
         flip(store.resolve("member/lmdb/data.mdb"), "value-29v", 4);
@@ -147,13 +154,13 @@ class EtcdutlCheckTest {
 
     @Test
     void shouldNoticeFilesThatDoNotBelongTogether() throws Exception {
-        Path first = data(Programs.ours(), "first", false);
-        Path second = data(Programs.ours(), "second", false);
+        Path first = oursStopped;
+        Path second = data(Programs.ours(), directory.resolve("second"), false);
         Path mixed = copy(first, "mixed");
         Files.copy(
                 second.resolve("member/lmdb/data.mdb"),
                 mixed.resolve("member/lmdb/data.mdb"),
-                java.nio.file.StandardCopyOption.REPLACE_EXISTING);
+                StandardCopyOption.REPLACE_EXISTING);
         Command.Result result = ours("check", mixed.toString());
         assertThat(result.exit()).isEqualTo(1);
         assertThat(result.out()).contains("which is not in the store");
@@ -170,8 +177,8 @@ class EtcdutlCheckTest {
     /** The output is the same for our store and for an etcd database, and respects the requested limits. */
     @Test
     void shouldShowTablesAndLog() throws Exception {
-        Path data = data(Programs.ours(), "ours", false);
-        Path store = copy(data, "store");
+        Path data = copy(oursStopped, "exported");
+        Path store = oursStopped;
         ours("export", "--data-dir=" + data).success();
         for (String table : List.of("key", "meta", "lease", "members", "cluster", "auth", "authUsers", "alarm")) {
             for (String form : List.of("simple", "json")) {
@@ -210,7 +217,7 @@ class EtcdutlCheckTest {
 
     @Test
     void shouldLookThroughSnapshotsAndDatabases() throws Exception {
-        Path database = data(Programs.real("etcd"), "real", false).resolve("member/snap/db");
+        Path database = realStopped.resolve("member/snap/db");
         assertThat(ours("check", database.toString()).success()).endsWith("sound\n");
         byte[] whole = Files.readAllBytes(database);
         Path cut = Files.write(directory.resolve("cut.db"), Arrays.copyOf(whole, 9001));

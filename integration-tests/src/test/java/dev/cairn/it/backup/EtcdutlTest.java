@@ -1,7 +1,10 @@
 package dev.cairn.it.backup;
 
+import static dev.cairn.it.backup.Etcdutl.ours;
+import static dev.cairn.it.backup.Etcdutl.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -11,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,23 +32,18 @@ class EtcdutlTest {
     @TempDir
     Path directory;
 
-    private static Command.Result ours(String... arguments) {
-        return run(Programs.repository().resolve("bin/etcdutl"), arguments);
+    private static Path ourSnapshot;
+    private static Path realSnapshot;
+
+    @BeforeAll
+    static void saveSnapshots(@TempDir Path shared) {
+        ourSnapshot = snapshot(Programs.ours(), shared.resolve("ours"));
+        realSnapshot = snapshot(Programs.real("etcd"), shared.resolve("real"));
     }
 
-    private static Command.Result real(String... arguments) {
-        return run(Programs.real("etcdutl"), arguments);
-    }
-
-    private static Command.Result run(Path program, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(program.toString()));
-        command.addAll(List.of(arguments));
-        return Command.run(command, LIMIT);
-    }
-
-    private Path snapshot(Path program, String name) {
-        try (ServerProcess server = ServerProcess.start(program, directory.resolve(name))) {
-            Path file = directory.resolve(name + ".db");
+    private static Path snapshot(Path program, Path place) {
+        try (ServerProcess server = ServerProcess.start(program, place, QuickElection.and())) {
+            Path file = place.resolve("snapshot.db");
             for (int i = 0; i < 30; i++) {
                 Command.run(Command.etcdctl(server, "put", "key-" + i % 7, "v".repeat(i * 300)), LIMIT)
                         .success();
@@ -64,7 +63,7 @@ class EtcdutlTest {
 
     @Test
     void shouldTellTheStatusOfSnapshots() throws Exception {
-        for (Path file : List.of(snapshot(Programs.ours(), "ours"), snapshot(Programs.real("etcd"), "real"))) {
+        for (Path file : List.of(ourSnapshot, realSnapshot)) {
             for (String form : List.of("simple", "table", "json", "fields")) {
                 String expected =
                         real("snapshot", "status", file.toString(), "-w", form).success();
@@ -108,13 +107,27 @@ class EtcdutlTest {
 
     @Test
     void shouldTellTheDigestOfKeyValues() throws Exception {
-        for (Path file : List.of(snapshot(Programs.ours(), "ours"), snapshot(Programs.real("etcd"), "real"))) {
+        for (Path file : List.of(ourSnapshot, realSnapshot)) {
             for (String form : List.of("simple", "table", "json", "fields", "protobuf")) {
                 assertSameHash(file, "-w", form);
             }
             for (String revision : List.of("-1", "0", "1", "8", "9", "10", "20", "32", "33", "1000")) {
                 assertSameHash(file, "--rev", revision);
             }
+        }
+    }
+
+    /** The process adds nothing to the output, such as log lines or warnings of the JVM, and keeps the exit code. */
+    @Test
+    void shouldPrintTheSameAsAProcess() {
+        String file = ourSnapshot.toString();
+        for (String[] arguments : new String[][] {
+            {"snapshot", "status", file, "-w", "table"}, {"hashkv", file}, {"hashkv", file, "--rev", "1"}
+        }) {
+            assertThat(Command.etcdutl(arguments))
+                    .usingRecursiveComparison()
+                    .ignoringFields("arguments")
+                    .isEqualTo(ours(arguments));
         }
     }
 
@@ -139,7 +152,7 @@ class EtcdutlTest {
     void shouldTellTheDigestOfADataDirectoryThatIsNotInUse() throws Exception {
         for (Path program : List.of(Programs.ours(), Programs.real("etcd"))) {
             Path place = directory.resolve("of-" + program.getFileName() + program.hashCode());
-            try (ServerProcess server = ServerProcess.start(program, place)) {
+            try (ServerProcess server = ServerProcess.start(program, place, QuickElection.and())) {
                 for (int i = 0; i < 20; i++) {
                     Command.run(Command.etcdctl(server, "put", "key-" + i % 7, "v-" + i), LIMIT)
                             .success();
@@ -165,7 +178,7 @@ class EtcdutlTest {
     /** All pages of a snapshot of our server are in use, so every change of a value changes the digest. */
     @Test
     void shouldTellChangedValuesApart() throws Exception {
-        Path file = snapshot(Programs.ours(), "ours");
+        Path file = ourSnapshot;
         String sound = ours("snapshot", "status", file.toString()).success();
         byte[] bytes = Files.readAllBytes(file);
         int value = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("v".repeat(100));

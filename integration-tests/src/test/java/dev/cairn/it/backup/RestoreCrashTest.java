@@ -80,7 +80,7 @@ class RestoreCrashTest {
 
     private List<String> restore(Path target, String... more) {
         List<String> command = new ArrayList<>(List.of(
-                Programs.repository().resolve("bin/etcdutl").toString(),
+                Programs.ours().resolveSibling("etcdutl").toString(),
                 "snapshot",
                 "restore",
                 file.toString(),

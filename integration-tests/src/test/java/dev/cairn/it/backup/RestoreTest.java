@@ -2,6 +2,8 @@ package dev.cairn.it.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.cluster.QuickElection;
+import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,18 +33,25 @@ class RestoreTest {
     @TempDir
     Path directory;
 
-    private static Command.Result run(Path program, List<String> arguments) {
-        List<String> command = new ArrayList<>(List.of(program.toString()));
-        command.addAll(arguments);
-        return Command.run(command, LIMIT);
+    /** A snapshot of each server. */
+    private static Path ourSnapshot;
+
+    private static Path realSnapshot;
+
+    private enum Tool {
+        REAL,
+        OURS;
+
+        Command.Result run(List<String> arguments) {
+            String[] all = arguments.toArray(String[]::new);
+            return this == OURS ? Etcdutl.ours(all) : Etcdutl.real(all);
+        }
     }
 
-    private static Path ours() {
-        return Programs.repository().resolve("bin/etcdutl");
-    }
-
-    private static Path real() {
-        return Programs.real("etcdutl");
+    @BeforeAll
+    static void saveSnapshots(@TempDir Path shared) {
+        ourSnapshot = snapshot(Programs.ours(), shared.resolve("ours"));
+        realSnapshot = snapshot(Programs.real("etcd"), shared.resolve("real"));
     }
 
     private static String ctl(ServerProcess server, String... arguments) {
@@ -51,9 +61,9 @@ class RestoreTest {
     /**
      * Contains keys, deletions, leases, an alarm of another member, users and a compaction; authentication is enabled.
      */
-    private Path snapshot(Path program) {
-        Path file = directory.resolve("snapshot.db");
-        try (ServerProcess server = ServerProcess.start(program, directory.resolve("source"))) {
+    private static Path snapshot(Path program, Path place) {
+        Path file = place.resolve("snapshot.db");
+        try (ServerProcess server = ServerProcess.start(program, place, QuickElection.and("--bcrypt-cost=4"))) {
             String lease = ctl(server, "lease", "grant", "5000").split(" ")[1];
             for (int i = 0; i < 50; i++) {
                 ctl(server, "put", "key-" + i % 17, "value-" + "x".repeat(i * 100));
@@ -117,12 +127,13 @@ class RestoreTest {
     /** The responses for both tools and both servers, with the same ports. */
     private List<List<String>> answersOfAll(Path file, List<String> questions, String... flags) {
         List<List<String>> all = new ArrayList<>();
-        ServerProcess server = ServerProcess.prepare(Programs.real("etcd"), directory.resolve("restored"))
+        ServerProcess server = ServerProcess.prepare(
+                        Programs.real("etcd"), directory.resolve("restored"), QuickElection.and())
                 .reserve();
         try (server) {
-            for (Path tool : List.of(real(), ours())) {
+            for (Tool tool : Tool.values()) {
                 for (Path program : List.of(Programs.real("etcd"), Programs.ours())) {
-                    run(tool, flags(server, file, flags)).success();
+                    tool.run(flags(server, file, flags)).success();
                     server.withProgram(program).start();
                     all.add(answers(server, questions));
                     ctl(server, AS_ROOT, "put", "goes", "on");
@@ -142,18 +153,16 @@ class RestoreTest {
 
     @Test
     void shouldRestoreWhatTheOfficialToolRestores() {
-        for (Path program : List.of(Programs.ours(), Programs.real("etcd"))) {
-            Path file = snapshot(program);
+        for (Path file : List.of(ourSnapshot, realSnapshot)) {
             List<List<String>> all = answersOfAll(file, List.of("get --from-key a --rev=45"));
             assertAllEqual(all);
             assertThat(all.get(0).toString()).contains("after", "somebody", "\"hash\":");
-            ServerProcess.prepare(program, directory.resolve("source")).withoutData();
         }
     }
 
     @Test
     void shouldBumpRevisionsAsTheOfficialToolDoes() {
-        Path file = snapshot(Programs.real("etcd"));
+        Path file = realSnapshot;
         List<List<String>> all = answersOfAll(
                 file,
                 // A client that continues at its old revision is notified that it has been compacted.
@@ -167,7 +176,7 @@ class RestoreTest {
 
     @Test
     void shouldFoundAClusterOfThree() {
-        Path file = snapshot(Programs.ours());
+        Path file = ourSnapshot;
         List<ServerProcess> members = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             members.add(ServerProcess.prepare(
@@ -179,19 +188,14 @@ class RestoreTest {
         String cluster = "m0=" + members.get(0).peerUrl() + ",m1="
                 + members.get(1).peerUrl() + ",m2=" + members.get(2).peerUrl();
         try {
-            List<Thread> starts = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 ServerProcess member = members.get(i);
-                run(ours(), flags(member, file, "--name=m" + i, "--initial-cluster=" + cluster))
+                Tool.OURS
+                        .run(flags(member, file, "--name=m" + i, "--initial-cluster=" + cluster))
                         .success();
-                // A member is ready only after the members have elected a leader.
-                Thread start = new Thread(() -> member.start());
-                start.start();
-                starts.add(start);
             }
-            for (Thread start : starts) {
-                start.join();
-            }
+            // A member is ready only after the members have elected a leader.
+            Parallel.forEach(members, ServerProcess::start);
             assertThat(ctl(members.get(0), AS_ROOT, "member", "list")).contains("m0", "m1", "m2");
             assertThat(ctl(members.get(1), AS_ROOT, "put", "key", "of all")).contains("OK");
             List<String> hashes = new ArrayList<>();
@@ -201,9 +205,6 @@ class RestoreTest {
                         .replaceAll("(?s).*(\"hash\":\\d+,\"compact_revision\":\\d+).*", "$1"));
             }
             assertThat(hashes).containsOnly(hashes.get(0));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new AssertionError(e);
         } finally {
             members.forEach(ServerProcess::close);
         }
@@ -212,22 +213,22 @@ class RestoreTest {
     /** The log is in another directory, and the data directory exists and is empty, as with mounted volumes. */
     @Test
     void shouldRestoreIntoAnEmptyDirectoryWithTheLogElsewhere() throws Exception {
-        Path file = snapshot(Programs.real("etcd"));
+        Path file = realSnapshot;
         Path log = directory.resolve("logs").resolve("log");
         int number = 0;
         for (Path program : List.of(Programs.real("etcd"), Programs.ours())) {
             number++;
             ServerProcess server = ServerProcess.prepare(
-                            program, directory.resolve("restored-" + number), "--wal-dir=" + log)
+                            program, directory.resolve("restored-" + number), QuickElection.and("--wal-dir=" + log))
                     .reserve();
             try (server) {
                 Files.createDirectories(server.dataDirectory());
-                run(ours(), flags(server, file, "--wal-dir=" + log)).success();
+                Tool.OURS.run(flags(server, file, "--wal-dir=" + log)).success();
                 assertThat(server.dataDirectory().resolve("member/wal")).doesNotExist();
                 server.start();
                 assertThat(ctl(server, AS_ROOT, "get", "after")).contains("compaction");
                 server.kill();
-                assertThat(run(ours(), flags(server, file)).err()).contains("not empty");
+                assertThat(Tool.OURS.run(flags(server, file)).err()).contains("not empty");
             }
             Files.move(log, directory.resolve("logs").resolve("done-" + number));
         }
@@ -243,7 +244,7 @@ class RestoreTest {
 
     @Test
     void shouldRefuseWhatTheOfficialToolRefusesInItsWords() throws Exception {
-        Path file = snapshot(Programs.real("etcd"));
+        Path file = realSnapshot;
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 1;
         String damaged = Files.write(directory.resolve("damaged"), bytes).toString();
@@ -267,19 +268,19 @@ class RestoreTest {
                 List.of(sound, "--name=other"),
                 List.of(sound, "--initial-cluster=default"),
                 List.of(sound, "--initial-cluster="),
-                List.of(sound, "--initial-cluster=default=http://1.2.3.4:1"),
+                List.of(sound, "--initial-cluster=default=http://127.0.0.4:1"),
                 List.of(sound, "--initial-cluster=default=http://localhost:2380,b=http://localhost:2380"),
                 List.of(sound, "--initial-advertise-peer-urls=ftp://localhost:1"),
                 List.of(sound, "--initial-advertise-peer-urls="))) {
             List<Command.Result> results = new ArrayList<>();
-            for (Path tool : List.of(real(), ours())) {
-                Path target = directory.resolve(tool.equals(real()) ? "by-real" : "by-ours");
+            for (Tool tool : Tool.values()) {
+                Path target = directory.resolve(tool == Tool.REAL ? "by-real" : "by-ours");
                 List<String> command = new ArrayList<>(List.of("snapshot", "restore"));
                 if (arguments.stream().noneMatch(each -> each.startsWith("--data-dir"))) {
                     command.add("--data-dir=" + target);
                 }
                 command.addAll(arguments);
-                results.add(run(tool, command));
+                results.add(tool.run(command));
             }
             assertThat(results.get(1).exit())
                     .as("%s", arguments)

@@ -2,6 +2,7 @@ package dev.cairn.it.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -54,9 +55,8 @@ class ScheduledBackupTest {
         return number(ctl(server, "endpoint", "hashkv", "--rev=" + revision, "-w", "json"), "\"hash\":(\\d+)");
     }
 
-    private static List<String> restore(Path tool, Path from, ServerProcess server, String... more) {
+    private static String[] restore(Path from, ServerProcess server, String... more) {
         List<String> command = new ArrayList<>(List.of(
-                tool.toString(),
                 "snapshot",
                 "restore",
                 from.toString(),
@@ -65,11 +65,7 @@ class ScheduledBackupTest {
                 "--initial-cluster=default=" + server.peerUrl(),
                 "--initial-advertise-peer-urls=" + server.peerUrl()));
         command.addAll(List.of(more));
-        return command;
-    }
-
-    private static Path ours() {
-        return Programs.repository().resolve("bin/etcdutl");
+        return command.toArray(String[]::new);
     }
 
     @Test
@@ -109,21 +105,13 @@ class ScheduledBackupTest {
             Path kept = Files.copy(full.file(), directory.resolve("kept.db"));
             full = new Full(kept, full.time(), full.revision(), full.line());
         }
-        String status = Command.run(
-                        List.of(
-                                Programs.real("etcdutl").toString(),
-                                "snapshot",
-                                "status",
-                                full.file().toString(),
-                                "-w",
-                                "json"),
-                        LIMIT)
+        String status = Etcdutl.real("snapshot", "status", full.file().toString(), "-w", "json")
                 .success();
         assertThat(number(status, "\"revision\":(\\d+)")).isEqualTo(revision);
-        try (ServerProcess restored = ServerProcess.prepare(Programs.real("etcd"), directory.resolve("restored"))
+        try (ServerProcess restored = ServerProcess.prepare(
+                        Programs.real("etcd"), directory.resolve("restored"), QuickElection.and())
                 .reserve()) {
-            Command.run(restore(Programs.real("etcdutl"), full.file(), restored), LIMIT)
-                    .success();
+            Etcdutl.real(restore(full.file(), restored)).success();
             restored.start();
             assertThat(hashAt(restored, revision)).isEqualTo(hash);
             assertThat(ctl(restored, "user", "list")).isEqualTo("somebody\n");
@@ -178,7 +166,7 @@ class ScheduledBackupTest {
         try (ServerProcess restored = ServerProcess.prepare(Programs.ours(), directory.resolve("plain"))
                 .reserve()) {
             long revision = revisions.get(1);
-            Command.run(restore(ours(), backups, restored, "--to-revision=" + revision, "--bump-revision=0"), LIMIT)
+            Etcdutl.ours(restore(backups, restored, "--to-revision=" + revision, "--bump-revision=0"))
                     .success();
             restored.start();
             assertThat(revision(restored)).isEqualTo(revision);
@@ -195,9 +183,10 @@ class ScheduledBackupTest {
     }
 
     private void check(Path backups, String name, String point, String expected) {
-        try (ServerProcess restored = ServerProcess.prepare(Programs.real("etcd"), directory.resolve(name))
+        try (ServerProcess restored = ServerProcess.prepare(
+                        Programs.real("etcd"), directory.resolve(name), QuickElection.and())
                 .reserve()) {
-            Command.run(restore(ours(), backups, restored, point), LIMIT).success();
+            Etcdutl.ours(restore(backups, restored, point)).success();
             restored.start();
             assertThat(keys(ctl(restored, "get", "key", "--prefix", "-w", "fields")))
                     .as(point)
@@ -217,7 +206,7 @@ class ScheduledBackupTest {
     private void refuses(Path backups, String reason, String... more) {
         try (ServerProcess none = ServerProcess.prepare(Programs.ours(), directory.resolve("refused"))
                 .reserve()) {
-            Command.Result result = Command.run(restore(ours(), backups, none, more), LIMIT);
+            Command.Result result = Etcdutl.ours(restore(backups, none, more));
             assertThat(result.exit()).as(result.toString()).isNotZero();
             assertThat(result.err()).contains(reason);
             assertThat(none.dataDirectory()).doesNotExist();

@@ -3,6 +3,7 @@ package dev.cairn.it.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class TakeOverTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final String FEW_ENTRIES = "--snapshot-count=60";
+    private static final String[] FLAGS = {"--snapshot-count=60", "--bcrypt-cost=4"};
 
     @TempDir
     Path directory;
@@ -104,7 +105,8 @@ class TakeOverTest {
      * Creates the data directory of a killed etcd, and returns the responses of etcd after a restart on the same data.
      */
     private List<String> oracle(int keys) throws IOException {
-        ServerProcess etcd = ServerProcess.prepare(Programs.real("etcd"), directory.resolve("etcd"), FEW_ENTRIES);
+        ServerProcess etcd =
+                ServerProcess.prepare(Programs.real("etcd"), directory.resolve("etcd"), QuickElection.and(FLAGS));
         try (etcd) {
             etcd.start();
             fill(etcd, keys);
@@ -116,9 +118,10 @@ class TakeOverTest {
     }
 
     @Test
+    @Tag("smoke")
     void shouldAnswerAsTheEtcdWhoseDirectoryItTookOver() throws Exception {
         List<String> expected = oracle(60);
-        try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"), FEW_ENTRIES)) {
+        try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"), FLAGS)) {
             assertThat(answers(ours)).isEqualTo(expected);
             Path snap = ours.dataDirectory().resolve("member/snap");
             assertThat(snap.resolve("db")).doesNotExist();
@@ -134,7 +137,7 @@ class TakeOverTest {
     @Test
     void shouldComeBackFromKillsDuringTheImport() throws Exception {
         List<String> expected = oracle(120);
-        try (ServerProcess ours = ServerProcess.prepare(Programs.ours(), directory.resolve("ours"), FEW_ENTRIES)) {
+        try (ServerProcess ours = ServerProcess.prepare(Programs.ours(), directory.resolve("ours"), FLAGS)) {
             for (int round = 0; round < 6; round++) {
                 Thread starting = new Thread(() -> ours.tryStart(LIMIT));
                 starting.start();
@@ -158,18 +161,13 @@ class TakeOverTest {
     }
 
     private static Command.Result export(ServerProcess server) {
-        return Command.run(
-                List.of(
-                        Programs.repository().resolve("bin/etcdutl").toString(),
-                        "export",
-                        "--data-dir=" + server.dataDirectory()),
-                LIMIT);
+        return Etcdutl.ours("export", "--data-dir=" + server.dataDirectory());
     }
 
     /** In both directions: etcd continues on the data of our killed server, and our server on that of a killed etcd. */
     @Test
     void shouldGiveTheDirectoryBack() {
-        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("server"), FEW_ENTRIES)) {
+        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("server"), FLAGS)) {
             fill(server, 60);
             List<String> expected = answers(server);
             assertThat(export(server).err()).contains("is in use by a server");
@@ -192,14 +190,14 @@ class TakeOverTest {
     /** If it is repeatedly killed during the export, it starts the export again each time. */
     @Test
     void shouldComeBackFromKillsDuringTheExport() throws Exception {
-        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("server"), FEW_ENTRIES)) {
+        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("server"), FLAGS)) {
             fill(server, 60);
             List<String> expected = answers(server);
             server.kill();
             Path store = server.dataDirectory().resolve("member/lmdb");
             for (int round = 0; round < 6 && Files.exists(store); round++) {
                 Process exporting = new ProcessBuilder(
-                                Programs.repository().resolve("bin/etcdutl").toString(),
+                                Programs.ours().resolveSibling("etcdutl").toString(),
                                 "export",
                                 "--data-dir=" + server.dataDirectory())
                         .redirectErrorStream(true)

@@ -2,9 +2,8 @@ package dev.cairn.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.load.Load;
-import dev.cairn.it.process.Command;
-import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
 import java.nio.file.Path;
@@ -77,13 +76,7 @@ class MigrationTest {
     private static void giveBack(Group group, int member) {
         ServerProcess server = group.member(member);
         assertThat(server.terminate(Duration.ofSeconds(30))).isIn(0, 143);
-        Command.run(
-                        List.of(
-                                Programs.repository().resolve("bin/etcdutl").toString(),
-                                "export",
-                                "--data-dir=" + server.dataDirectory()),
-                        Group.LIMIT)
-                .success();
+        Etcdutl.ours("export", "--data-dir=" + server.dataDirectory()).success();
         server.withProgram(Group.real());
         group.start(member);
     }

@@ -2,6 +2,7 @@ package dev.cairn.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -27,7 +28,7 @@ class PrefixQuotaTest {
     Path directory;
 
     private static Command.Result utl(ServerProcess member, String arguments) {
-        return Command.etcdutl((arguments + " --endpoints=" + member.target()).split(" "));
+        return Etcdutl.ours((arguments + " --endpoints=" + member.target()).split(" "));
     }
 
     private static String metrics(ServerProcess member) throws IOException {
@@ -77,11 +78,14 @@ class PrefixQuotaTest {
 
         try (ServerProcess restored = ServerProcess.prepare(Group.ours(), directory.resolve("restored"))) {
             String data = "--data-dir=" + restored.dataDirectory();
-            Command.etcdutl("snapshot", "restore", backup.toString(), data).success();
+            Etcdutl.ours("snapshot", "restore", backup.toString(), data).success();
             restored.start();
-            assertThat(utl(restored, "quota list").success()).containsPattern("/team/ +│ +2 │ +1 │ +2 │ +18 B");
+            // As a process, to show that the distribution has all that a call to a member needs.
+            assertThat(Command.etcdutl("quota", "list", "--endpoints=" + restored.target())
+                            .success())
+                    .containsPattern("/team/ +│ +2 │ +1 │ +2 │ +18 B");
             restored.kill();
-            assertThat(Command.etcdutl("export", data).err()).contains("quota delete");
+            assertThat(Etcdutl.ours("export", data).err()).contains("quota delete");
         }
     }
 

@@ -2,6 +2,7 @@ package dev.cairn.it.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -9,7 +10,6 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -87,9 +87,7 @@ class StoredFormatsTest {
     }
 
     private static String etcdutl(String... arguments) {
-        List<String> command = new ArrayList<>(List.of(arguments));
-        command.add(0, Programs.repository().resolve("bin/etcdutl").toString());
-        return Command.run(command, LIMIT).success();
+        return Etcdutl.ours(arguments).success();
     }
 
     private static void assertContent(ServerProcess server) {
