@@ -2,6 +2,9 @@ package dev.cairn.it.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.cluster.QuickElection;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -17,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,56 +62,48 @@ class ClientTlsDuelTest {
         return flags.toArray(String[]::new);
     }
 
+    /** Both servers read the files again when they change. The subject shows which certificate is in use. */
     @Test
-    void shouldShowKeysOfEveryForm() throws Exception {
-        for (String algorithm : List.of("RSA", "EC", "Ed25519")) {
-            Authority.write(
-                    authority.issue(algorithm, Authority.Use.SERVER, "server", "localhost", "127.0.0.1"),
-                    file("cert"),
-                    file("pkcs8"));
-            for (String form : List.of("pkcs8", "old")) {
-                if (form.equals("old")) {
-                    if (algorithm.equals("Ed25519")) {
-                        continue;
-                    }
-                    // openssl writes PKCS#1 or SEC1 if the traditional format is requested.
-                    Command.run(
-                                    List.of(
-                                            "openssl",
-                                            algorithm.equals("RSA") ? "rsa" : "ec",
-                                            algorithm.equals("RSA") ? "-traditional" : "-no_public",
-                                            "-in",
-                                            file("pkcs8").toString(),
-                                            "-out",
-                                            file("key").toString()),
-                                    TlsDuel.LIMIT)
-                            .success();
-                    assertThat(file("key")).content().contains("BEGIN " + algorithm + " PRIVATE KEY");
-                } else {
-                    Files.copy(file("pkcs8"), file("key"), java.nio.file.StandardCopyOption.REPLACE_EXISTING);
+    void shouldReadKeysOfEveryForm() throws Exception {
+        try (TlsDuel duel = TlsDuel.secure(directory, pair())) {
+            for (String form : List.of("RSA-PKCS8", "RSA-PKCS1", "EC-PKCS8", "EC-SEC1", "Ed25519-PKCS8")) {
+                String algorithm = form.substring(0, form.indexOf('-'));
+                Authority.write(
+                        authority.issue(algorithm, Authority.Use.SERVER, form, "localhost", "127.0.0.1"),
+                        file("cert"),
+                        file("key"));
+                if (!form.endsWith("PKCS8")) {
+                    convertKeyToTraditionalFormat(algorithm);
                 }
-                try (TlsDuel duel = TlsDuel.secure(directory, pair())) {
-                    String what = algorithm + " " + form;
-                    assertThat(duel.same(
-                                    what + " openssl",
-                                    server -> TlsDuel.handshake(
-                                            server, "-CAfile", file("ca").toString())))
-                            .contains("Verification: OK");
-                    assertThat(duel.same(what + " curl", server -> curl(server)))
-                            .isEqualTo("200");
-                    assertThat(duel.same(
-                                    what + " etcdctl",
-                                    server -> TlsDuel.ctl(
-                                            "--endpoints=" + server.target(),
-                                            "--cacert=" + file("ca"),
-                                            "put",
-                                            "k",
-                                            "v")))
-                            .isEqualTo("0 OK\n");
-                    duel.check();
-                }
+                assertThat(duel.same(
+                                form + " openssl",
+                                server -> TlsDuel.handshake(
+                                        server, "-CAfile", file("ca").toString())))
+                        .contains("Verification: OK", form);
+                assertThat(duel.same(form + " curl", server -> curl(server))).isEqualTo("200");
+                assertThat(duel.same(
+                                form + " etcdctl",
+                                server -> TlsDuel.ctl(
+                                        "--endpoints=" + server.target(), "--cacert=" + file("ca"), "put", "k", "v")))
+                        .isEqualTo("0 OK\n");
             }
+            duel.check();
         }
+    }
+
+    private void convertKeyToTraditionalFormat(String algorithm) throws IOException {
+        boolean rsa = algorithm.equals("RSA");
+        String key = Command.run(
+                        List.of(
+                                "openssl",
+                                rsa ? "rsa" : "ec",
+                                rsa ? "-traditional" : "-no_public",
+                                "-in",
+                                file("key").toString()),
+                        TlsDuel.LIMIT)
+                .success();
+        assertThat(key).contains("BEGIN " + algorithm + " PRIVATE KEY");
+        Files.writeString(file("key"), key);
     }
 
     private String curl(ServerProcess server, String... more) {
@@ -200,6 +196,7 @@ class ClientTlsDuelTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldTakeTheSameClients() throws Exception {
         Map<String, Authority.Issued> clients = new LinkedHashMap<>();
         clients.put("good", authority.issue("EC", Authority.Use.CLIENT, "alice", "a.test"));
@@ -242,19 +239,20 @@ class ClientTlsDuelTest {
                                     file(client + ".key").toString()));
                     refused += status.equals("200") ? 0 : 1;
                 }
-                for (String client : List.of("good", "revoked")) {
-                    duel.same(
-                            rule.getKey() + ": etcdctl " + client,
-                            server -> TlsDuel.ctl(
-                                    "--endpoints=" + server.target(),
-                                    "--cacert=" + file("ca"),
-                                    "--cert=" + file(client + ".crt"),
-                                    "--key=" + file(client + ".key"),
-                                    "--command-timeout=3s",
-                                    "put",
-                                    "k",
-                                    "v"));
-                }
+                // A refused etcdctl retries until its timeout.
+                Parallel.forEach(
+                        List.of("good", "revoked"),
+                        client -> duel.same(
+                                rule.getKey() + ": etcdctl " + client,
+                                server -> TlsDuel.ctl(
+                                        "--endpoints=" + server.target(),
+                                        "--cacert=" + file("ca"),
+                                        "--cert=" + file(client + ".crt"),
+                                        "--key=" + file(client + ".key"),
+                                        "--command-timeout=3s",
+                                        "put",
+                                        "k",
+                                        "v")));
                 duel.check();
             }
         }
@@ -290,7 +288,6 @@ class ClientTlsDuelTest {
                                     TlsDuel.LIMIT)
                             .success());
             assertThat(described).contains("IP Address:127.0.0.1");
-            // Each server can use the certificate that the other has created.
             duel.check();
         }
     }
@@ -411,10 +408,9 @@ class ClientTlsDuelTest {
                         "--peer-cert-allowed-hostname=b"));
         List<String> wrong = new ArrayList<>();
         for (Mistake mistake : mistakes) {
-            @org.jspecify.annotations.Nullable
             Integer byEtcd = mistake.exit(Programs.real("etcd"), directory, wrong, false);
-            @org.jspecify.annotations.Nullable Integer byUs = mistake.exit(Programs.ours(), directory, wrong, true);
-            if (!Objects.equals(byEtcd, byUs)) {
+            Integer byUs = mistake.exit(Programs.ours(), directory, wrong, true);
+            if (byEtcd == null || !byEtcd.equals(byUs)) {
                 wrong.add(mistake.what() + ": ours ends with " + byUs + ", etcd with " + byEtcd);
             }
         }
@@ -443,14 +439,15 @@ class ClientTlsDuelTest {
             this(what, file, reason, List.of(flags));
         }
 
-        @org.jspecify.annotations.Nullable
+        @Nullable
         Integer exit(Path program, Path directory, List<String> wrong, boolean checked) {
             try (ServerProcess server = ServerProcess.prepare(program, directory.resolve("m" + System.nanoTime()))
                     .reserve()) {
                 List<String> filled = TlsDuel.secured(server);
                 flags.forEach(flag -> filled.add(flag.replace("@", directory + "/")
                         .replace("PEER", server.peerUrl().replace("http:", "https:"))));
-                String failure = server.withFlags(filled.toArray(String[]::new)).tryStart(Duration.ofSeconds(60));
+                String failure = server.withFlags(QuickElection.and(filled.toArray(String[]::new)))
+                        .tryStart(Duration.ofSeconds(60));
                 // etcd reports that it is ready before it reads some of the files.
                 Integer exit = server.awaitEnd(Duration.ofSeconds(failure == null ? 5 : 10));
                 String log = server.log();

@@ -2,6 +2,7 @@ package dev.cairn.it.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -83,26 +84,29 @@ class EtcdctlFlagsTest {
             "TLS --user=root:pw --discovery-srv-name=x get k",
             "--endpoints=https://TARGET,https://TARGET --cacert=@ca --cert=@client.crt --key=@client.key --user=root:pw get k",
             "--endpoints=https://TARGET --cacert=@ca --cert=@client.crt --key=@client.key --user=root:pw get k",
-            "--endpoints=http://TARGET --cacert=@ca --cert=@client.crt --key=@client.key --user=root:pw --command-timeout=2s get k",
-            "--endpoints=TARGET --user=root:pw --command-timeout=2s get k",
-            "--endpoints=TARGET --insecure-transport=false --user=root:pw --command-timeout=2s get k",
-            "--endpoints=TARGET --insecure-skip-tls-verify --user=root:pw --command-timeout=2s get k",
             "--endpoints=TARGET --insecure-skip-tls-verify --insecure-transport=false --cert=@client.crt --key=@client.key --user=root:pw get k",
-            "--endpoints=TARGET --cacert=@ca --user=root:pw --command-timeout=2s get k",
-            "--endpoints=TARGET --cacert=@other --cert=@client.crt --key=@client.key --user=root:pw --command-timeout=2s get k",
             "--endpoints=TARGET --cacert=@missing --cert=@client.crt --key=@client.key --user=root:pw get k",
-            "--endpoints=TARGET --cacert=@client.key --cert=@client.crt --key=@client.key --user=root:pw --command-timeout=2s get k",
-            "--endpoints=TARGET --cacert=@ca --cert=@client.crt --user=root:pw --command-timeout=2s get k",
             "--endpoints=TARGET --cacert=@ca --cert=@missing --key=@client.key --user=root:pw get k",
             "--endpoints=TARGET --cacert=@ca --cert=@client.crt --key=@missing --user=root:pw get k",
             "--endpoints=TARGET --cacert=@ca --cert=@client.crt --key=@other.key --user=root:pw get k",
-            "--endpoints=TARGET --cacert=@ca --cert=@other.crt --key=@other.key --user=root:pw --command-timeout=2s get k",
             "--endpoints= --cacert=@ca get k",
             "TLS --user=root:pw user list",
             "TLS --user=root:pw role get reader",
             "TLS --user=root:pw auth status",
             "TLS --user=alice:pw user list",
             "TLS --user=alice:pw member list");
+
+    /** Command lines that get no connection and may retry until their timeout. They run concurrently. */
+    private static final List<String> UNCONNECTED = List.of(
+            "--endpoints=http://TARGET --cacert=@ca --cert=@client.crt --key=@client.key --user=root:pw get k",
+            "--endpoints=TARGET --user=root:pw get k",
+            "--endpoints=TARGET --insecure-transport=false --user=root:pw get k",
+            "--endpoints=TARGET --insecure-skip-tls-verify --user=root:pw get k",
+            "--endpoints=TARGET --cacert=@ca --user=root:pw get k",
+            "--endpoints=TARGET --cacert=@other --cert=@client.crt --key=@client.key --user=root:pw get k",
+            "--endpoints=TARGET --cacert=@client.key --cert=@client.crt --key=@client.key --user=root:pw get k",
+            "--endpoints=TARGET --cacert=@ca --cert=@client.crt --user=root:pw get k",
+            "--endpoints=TARGET --cacert=@ca --cert=@other.crt --key=@other.key --user=root:pw get k");
 
     @Test
     void shouldMeanTheSameWithEveryGlobalFlag() throws GeneralSecurityException, IOException {
@@ -142,6 +146,10 @@ class EtcdctlFlagsTest {
             for (String line : TABLE) {
                 duel.same(line, server -> run(server, line, Map.of()));
             }
+            Parallel.forEach(
+                    UNCONNECTED,
+                    line -> duel.same(
+                            line, server -> run(server, line + " --dial-timeout=5s --command-timeout=5s", Map.of())));
             // The environment variables have the same effect as the flags.
             Map<String, String> variables = Map.of(
                     "ETCDCTL_CACERT", file("ca").toString(),
@@ -156,7 +164,8 @@ class EtcdctlFlagsTest {
                     .success();
             Matcher listed = LISTED.matcher(options);
             List<String> missing = new ArrayList<>();
-            String all = String.join(" ", TABLE) + " --cacert= --cert= --key= --endpoints= --write-out=";
+            String all = String.join(" ", TABLE) + " " + String.join(" ", UNCONNECTED)
+                    + " --cacert= --cert= --key= --endpoints= --write-out=";
             while (listed.find()) {
                 if (!all.contains("--" + listed.group(1))) {
                     missing.add(listed.group(1));

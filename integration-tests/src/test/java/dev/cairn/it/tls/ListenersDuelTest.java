@@ -3,6 +3,7 @@ package dev.cairn.it.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
@@ -12,10 +13,10 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,7 +36,7 @@ class ListenersDuelTest {
     @TempDir
     Path directory;
 
-    private final Map<ServerProcess, Map<String, Integer>> ports = new HashMap<>();
+    private final Map<ServerProcess, Map<String, Integer>> ports = new ConcurrentHashMap<>();
 
     @BeforeEach
     void issue() throws GeneralSecurityException, IOException {
@@ -52,7 +53,7 @@ class ListenersDuelTest {
     }
 
     private int port(ServerProcess server, String what) {
-        return ports.computeIfAbsent(server, s -> new HashMap<>()).computeIfAbsent(what, w -> Ports.next());
+        return ports.computeIfAbsent(server, s -> new ConcurrentHashMap<>()).computeIfAbsent(what, w -> Ports.next());
     }
 
     private String socket(ServerProcess server, String name) {
@@ -81,23 +82,24 @@ class ListenersDuelTest {
 
     @Test
     void shouldServeAllOnEveryListener() {
-        assumeThat(hasIpv6()).as("an address of IPv6").isTrue();
-        try (TlsDuel duel = TlsDuel.start(directory, server -> {
-            synchronized (ports) {
-                return flags(
+        boolean ipv6 = hasIpv6();
+        // Without IPv6, all other listeners are still compared.
+        String six = ipv6 ? "[::1]" : "127.0.0.1";
+        try (TlsDuel duel = TlsDuel.start(
+                directory,
+                server -> flags(
                         server,
                         "--listen-client-urls=" + TlsDuel.url(server) + ",http://127.0.0.1:" + port(server, "plain")
-                                + ",https://[::1]:" + port(server, "six") + ",http://[::1]:" + port(server, "six plain")
+                                + ",https://" + six + ":" + port(server, "six") + ",http://" + six + ":"
+                                + port(server, "six plain")
                                 + ",unix://" + socket(server, "u") + ",unixs://" + socket(server, "s"),
                         "--listen-metrics-urls=http://127.0.0.1:" + port(server, "metrics") + ",https://127.0.0.1:"
-                                + port(server, "secure metrics"));
-            }
-        })) {
+                                + port(server, "secure metrics")))) {
             for (String page : PAGES) {
                 duel.same("https " + page, server -> curl(page, TlsDuel.url(server)));
                 duel.same("http " + page, server -> curl(page, "http://127.0.0.1:" + port(server, "plain")));
-                duel.same("https six " + page, server -> curl(page, "https://[::1]:" + port(server, "six")));
-                duel.same("http six " + page, server -> curl(page, "http://[::1]:" + port(server, "six plain")));
+                duel.same("https six " + page, server -> curl(page, "https://" + six + ":" + port(server, "six")));
+                duel.same("http six " + page, server -> curl(page, "http://" + six + ":" + port(server, "six plain")));
                 duel.same(
                         "unix " + page, server -> curl(page, "--unix-socket", socket(server, "u"), "http://localhost"));
                 duel.same(
@@ -113,8 +115,8 @@ class ListenersDuelTest {
                     String endpoint = switch (how) {
                         case "https" -> TlsDuel.url(server);
                         case "http" -> "http://127.0.0.1:" + port(server, "plain");
-                        case "six" -> "https://[::1]:" + port(server, "six");
-                        case "six plain" -> "http://[::1]:" + port(server, "six plain");
+                        case "six" -> "https://" + six + ":" + port(server, "six");
+                        case "six plain" -> "http://" + six + ":" + port(server, "six plain");
                         case "unix" -> "unix://" + socket(server, "u");
                         default -> "unixs://" + socket(server, "s");
                     };
@@ -134,24 +136,24 @@ class ListenersDuelTest {
             }
             duel.check();
             for (ServerProcess server : List.of(duel.ours, duel.real)) {
-                assertThat(server.terminate(TlsDuel.LIMIT)).isNotNegative();
+                assertThat(server.terminate(TlsDuel.LIMIT)).isIn(0, 143);
                 assertThat(Files.exists(Path.of(socket(server, "u"))))
                         .as("the socket is gone")
                         .isFalse();
             }
         }
+        assumeThat(ipv6).as("an IPv6 loopback address").isTrue();
     }
 
     @Test
+    @MostlyWaits
     void shouldSeparateHttpWhereToldTo() {
-        try (TlsDuel duel = TlsDuel.start(directory, server -> {
-            synchronized (ports) {
-                return flags(
+        try (TlsDuel duel = TlsDuel.start(
+                directory,
+                server -> flags(
                         server,
                         "--listen-client-http-urls=https://127.0.0.1:" + port(server, "pages") + ",http://127.0.0.1:"
-                                + port(server, "plain pages") + ",unix://" + socket(server, "h"));
-            }
-        })) {
+                                + port(server, "plain pages") + ",unix://" + socket(server, "h")))) {
             for (String page : PAGES) {
                 duel.same("gRPC alone " + page, server -> curl(page, "--http1.1", TlsDuel.url(server)));
                 duel.same("pages " + page, server -> curl(page, "https://127.0.0.1:" + port(server, "pages")));

@@ -3,6 +3,7 @@ package dev.cairn.it.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
@@ -86,6 +87,7 @@ class SlowLorisTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldLetGoOfHandshakesThatDoNotGoOn() throws Exception {
         Authority authority = new Authority();
         Authority.write(
@@ -95,22 +97,21 @@ class SlowLorisTest {
         try (TlsDuel duel = TlsDuel.secure(
                 directory, "--cert-file=" + directory.resolve("cert"), "--key-file=" + directory.resolve("key"))) {
             for (ServerProcess server : List.of(duel.ours, duel.real)) {
-                sockets.clear();
                 for (int i = 0; i < EACH; i++) {
                     begin(server, new byte[] {0x16, 3, 1});
                 }
                 assertThat(TlsDuel.status("-k", "-d", "{\"key\":\"YQ==\"}", TlsDuel.url(server) + "/v3/kv/put"))
                         .isEqualTo("200");
-                // Both servers limit a handshake to ten seconds.
-                await("the end of all").atMost(LIMIT).until(() -> {
-                    for (Socket socket : sockets) {
-                        if (!hasEnded(socket)) {
-                            return false;
-                        }
-                    }
-                    return true;
-                });
             }
+            // Both servers limit a handshake to ten seconds.
+            await("the end of all").atMost(LIMIT).until(() -> {
+                for (Socket socket : sockets) {
+                    if (!hasEnded(socket)) {
+                        return false;
+                    }
+                }
+                return true;
+            });
         }
     }
 

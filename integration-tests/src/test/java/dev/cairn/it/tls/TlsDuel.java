@@ -2,21 +2,22 @@ package dev.cairn.it.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.cluster.QuickElection;
+import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/** Our server and a real etcd with the same flags, which receive the same requests. Confined to the test's thread. */
+/** Our server and a real etcd with the same flags, which receive the same requests. Probes may run concurrently. */
 final class TlsDuel implements AutoCloseable {
     static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Pattern SEEN =
@@ -24,7 +25,7 @@ final class TlsDuel implements AutoCloseable {
 
     final ServerProcess ours;
     final ServerProcess real;
-    private final List<String> differences = new ArrayList<>();
+    private final List<String> differences = Collections.synchronizedList(new ArrayList<>());
 
     private TlsDuel(ServerProcess ours, ServerProcess real) {
         this.ours = ours;
@@ -43,14 +44,13 @@ final class TlsDuel implements AutoCloseable {
                 ServerProcess.prepare(Programs.real("etcd"), own.resolve("real"))
                         .reserve());
         try {
-            CompletableFuture.allOf(Stream.of(duel.ours, duel.real)
-                            .map(server -> CompletableFuture.runAsync(
-                                    () -> server.withFlags(flags.apply(server).toArray(String[]::new))
-                                            .start()))
-                            .toArray(CompletableFuture[]::new))
-                    .join();
+            Parallel.forEach(
+                    List.of(duel.ours, duel.real),
+                    server -> server.withFlags(
+                                    QuickElection.and(flags.apply(server).toArray(String[]::new)))
+                            .start());
             return duel;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | AssertionError e) {
             duel.close();
             throw e;
         }
@@ -73,11 +73,13 @@ final class TlsDuel implements AutoCloseable {
     }
 
     /**
-     * Runs the same probe on both servers; returns the result for the real one. If ours differs, {@link #check} fails.
+     * Runs the same probe on both servers concurrently; returns the result for the real one. If ours differs,
+     * {@link #check} fails.
      */
     String same(String what, Function<ServerProcess, String> probe) {
-        String expected = probe.apply(real);
-        String actual = probe.apply(ours);
+        List<String> results = Parallel.map(List.of(real, ours), probe);
+        String expected = results.get(0);
+        String actual = results.get(1);
         if (!actual.equals(expected)) {
             differences.add(what + "\n  ours: " + actual + "\n  real: " + expected);
         }
