@@ -40,7 +40,6 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -51,8 +50,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Goal: no response crashes the member, however large it is. Method: the data takes more than half of the heap. Every
- * kind of large response is requested once and several times concurrently; each must be complete or rejected, while
- * another client continues to read and write.
+ * kind of large response is requested once and several times concurrently, while another client continues to read and
+ * write. A single call must be complete. Of concurrent calls, some may be rejected, but not all.
  */
 @Timeout(600)
 class LargeAnswersTest {
@@ -62,6 +61,7 @@ class LargeAnswersTest {
     private static final long DATA_BYTES = (long) VALUES * VALUE_BYTES;
     private static final int AT_A_TIME = 6;
     private static final long ANSWER_LIMIT_SECONDS = 10;
+    private static final long REJECTED = -1;
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
     private static final ByteString OTHER = ByteString.copyFromUtf8("other");
 
@@ -71,7 +71,7 @@ class LargeAnswersTest {
     @TempDir
     Path directory;
 
-    /** Makes a call; returns the length of the response, or -1 if it was rejected as expected. */
+    /** Makes a call; returns the length of the response, or {@link #REJECTED}. */
     private interface Call {
         long make() throws Exception;
     }
@@ -103,7 +103,7 @@ class LargeAnswersTest {
             }
             assertThat(answer.status()).as(answer.text()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
             assertThat(answer.text()).contains("a quarter of the heap");
-            return -1;
+            return REJECTED;
         };
     }
 
@@ -120,7 +120,7 @@ class LargeAnswersTest {
                 try (InputStream refusal = connection.getErrorStream()) {
                     assertThat(new String(refusal.readAllBytes(), UTF_8)).contains("a quarter of the heap");
                 }
-                return -1;
+                return REJECTED;
             }
             // Fails if a chunked body ends before its last chunk.
             try (InputStream answer = connection.getInputStream()) {
@@ -209,24 +209,26 @@ class LargeAnswersTest {
                         http(server, "POST", "/v3/kv/txn", "{\"success\":[{\"request_range\":" + json + "}]}"),
                         DATA_BYTES / 3 * 4));
         calls.put("watch", Map.entry(watch(server, 1), DATA_BYTES));
-        calls.put("keys of v2", Map.entry(http(server, "GET", "/v2/keys?recursive=true", ""), DATA_BYTES));
         return calls;
     }
 
-    private static void check(String name, long bytes, long least) {
-        if (bytes >= 0) {
-            assertThat(bytes).as(name).isGreaterThanOrEqualTo(least);
-        }
-    }
-
-    /** Makes this many concurrent calls, and small calls from another client until all are answered. */
+    /** Makes this many concurrent calls. Each must be complete or rejected, and at least one must be complete. */
     private static void run(
             ExecutorService callers, ManagedChannel other, String name, Map.Entry<Call, Long> call, int times)
             throws Exception {
+        assertThat(lengths(callers, other, call.getKey(), times))
+                .as("%s, %d at a time", name, times)
+                .filteredOn(length -> length != REJECTED)
+                .isNotEmpty()
+                .allMatch(length -> length >= call.getValue(), "complete");
+    }
+
+    /** Makes this many concurrent calls, and small calls from another client until all have ended. */
+    private static List<Long> lengths(ExecutorService callers, ManagedChannel other, Call call, int times)
+            throws Exception {
         List<Future<Long>> answers = new ArrayList<>();
         for (int i = 0; i < times; i++) {
-            Callable<Long> one = call.getKey()::make;
-            answers.add(callers.submit(one));
+            answers.add(callers.submit(call::make));
         }
         do {
             KVGrpc.KVBlockingStub kv =
@@ -235,9 +237,11 @@ class LargeAnswersTest {
             assertThat(kv.range(RangeRequest.newBuilder().setKey(OTHER).build()).getCount())
                     .isEqualTo(1);
         } while (!answers.stream().allMatch(Future::isDone));
+        List<Long> lengths = new ArrayList<>();
         for (Future<Long> answer : answers) {
-            check(name, answer.get(), call.getValue());
+            lengths.add(answer.get());
         }
+        return lengths;
     }
 
     @Test
@@ -267,6 +271,10 @@ class LargeAnswersTest {
                     run(callers, other, call.getKey(), call.getValue(), 1);
                     run(callers, other, call.getKey(), call.getValue(), AT_A_TIME);
                 }
+                // The v2 API builds a response in memory as a whole, so this one is always rejected.
+                Call v2 = http(server, "GET", "/v2/keys?recursive=true", "");
+                assertThat(lengths(callers, other, v2, 1)).containsOnly(REJECTED);
+                assertThat(lengths(callers, other, v2, AT_A_TIME)).containsOnly(REJECTED);
                 DeleteRangeRequest deletion = DeleteRangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(DIRECTORY))
                         .setRangeEnd(ByteString.copyFromUtf8(DIRECTORY + "~"))

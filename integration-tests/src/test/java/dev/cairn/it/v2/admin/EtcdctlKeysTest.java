@@ -1,8 +1,8 @@
 package dev.cairn.it.v2.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -29,17 +29,11 @@ class EtcdctlKeysTest {
     Path directory;
 
     private ServerProcess startReal() {
-        return Etcd34Programs.start(directory.resolve("real"));
+        return Etcd34Programs.start(directory.resolve("real"), QuickElection.and());
     }
 
     private ServerProcess startOurs() {
-        ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"));
-        boolean served = Exchange.of("GET", "/v2/keys/").send(ours).statusCode() == 200;
-        if (!served) {
-            ours.close();
-        }
-        assumeTrue(served, "Skipped: this server does not serve /v2/keys");
-        return ours;
+        return ServerProcess.start(Programs.ours(), directory.resolve("ours"));
     }
 
     /** Indexes differ from those of etcd. */

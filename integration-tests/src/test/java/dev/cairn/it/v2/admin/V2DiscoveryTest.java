@@ -1,12 +1,12 @@
 package dev.cairn.it.v2.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.net.http.HttpResponse;
@@ -49,11 +49,9 @@ class V2DiscoveryTest {
 
     private ServerProcess service(boolean ours) {
         Path place = directory.resolve("service");
-        ServerProcess service = ours ? ServerProcess.start(Programs.ours(), place) : Etcd34Programs.start(place);
+        ServerProcess service =
+                ours ? ServerProcess.start(Programs.ours(), place) : Etcd34Programs.start(place, QuickElection.and());
         running.add(service);
-        assumeTrue(
-                Exchange.of("GET", "/v2/keys/").send(service).statusCode() == 200,
-                "Skipped: this server does not serve /v2/keys");
         return service;
     }
 
