@@ -132,6 +132,7 @@ class EtcdctlTest {
     }
 
     @Test
+    @Tag("smoke")
     void shouldPrintWhatItPrintsForEtcd() {
         try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"));
                 ServerProcess real = ServerProcess.start(Programs.real("etcd"), directory.resolve("real"))) {

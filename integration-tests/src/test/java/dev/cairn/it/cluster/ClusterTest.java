@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +28,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("smoke")
     void shouldServeWritesAndReadsAtEveryMember() {
         try (Group group = three()) {
             for (int i = 0; i < 3; i++) {
@@ -42,6 +44,7 @@ class ClusterTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldGoOnWhenTheLeaderIsKilledAndTakeItBack() {
         // Longer than any pause of the machine, so that only the killed leader can cause an election.
         List<String> patient = List.of("--election-timeout=10000");
@@ -149,6 +152,7 @@ class ClusterTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldRefuseWritesWithoutAQuorumAndGoOnWithOne() {
         try (Group group = three()) {
             group.ctlUntilDone(0, "put", "k", "1");

@@ -32,7 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
  * time has elapsed. {@code -Dcairn.seed=} repeats the order of faults and the requests of the clients, as far as real
  * processes are repeatable.
  */
-@Tag("cluster")
+@Tag("long")
+@Tag("faults")
 @Timeout(value = 1, unit = TimeUnit.DAYS)
 class FaultsTest {
     private enum Fault {

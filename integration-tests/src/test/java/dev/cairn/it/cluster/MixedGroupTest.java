@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,9 +87,21 @@ class MixedGroupTest {
     @TempDir
     Path directory;
 
+    /** In this mix, snapshots go from Cairn to etcd, from etcd to Cairn, and between two Cairn members. */
+    @Test
+    void shouldWorkUnderEachLeader() throws Exception {
+        runAllSteps(Mix.CGC);
+    }
+
     @ParameterizedTest
-    @EnumSource(Mix.class)
-    void shouldBeOneClusterWhoeverLeads(Mix mix) throws Exception {
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "CGC")
+    @Tag("long")
+    @Tag("mixes")
+    void shouldWorkUnderEachLeaderInAllOtherMixes(Mix mix) throws Exception {
+        runAllSteps(mix);
+    }
+
+    private void runAllSteps(Mix mix) throws Exception {
         try (Group group = Group.found(directory, mix.peerTls, FLAGS, mix.server(0), mix.server(1), mix.server(2))) {
             addUsers(group);
             for (int leader = 0; leader < 3; leader++) {

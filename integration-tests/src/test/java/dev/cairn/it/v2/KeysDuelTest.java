@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -25,10 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("oracle")
 @Timeout(600)
 class KeysDuelTest {
-    private static final int REQUESTS = Integer.getInteger("cairn.v2.requests", 3000);
-
     /** The maximum distance between the index of a wait and the current one; etcd 3.4 keeps a thousand events. */
     private static final int WINDOW = 300;
+
+    /** A wait is cancelled if neither server has sent an event by then. */
+    private static final Duration EVENT_WAIT = Duration.ofMillis(150);
 
     @TempDir
     Path directory;
@@ -56,12 +59,23 @@ class KeysDuelTest {
 
     @Test
     void shouldAnswerGeneratedRequestsAsEtcdDoes() throws Exception {
+        compareGenerated(1000);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("fuzz")
+    void shouldAnswerManyGeneratedRequestsAsEtcdDoes() throws Exception {
+        compareGenerated(Integer.getInteger("cairn.v2.requests", 3000));
+    }
+
+    private void compareGenerated(int count) throws Exception {
         long seed = Seed.choose();
         System.out.println("KeysDuelTest " + Seed.replay(seed));
         Requests requests = new Requests(seed, indexes);
         int pending = 0;
         int told = 0;
-        for (int i = 0; i < REQUESTS; i++) {
+        for (int i = 0; i < count; i++) {
             if (requests.nextIsWait()) {
                 Requests.Request wait = requests.wait(WINDOW);
                 if (compareWait(wait, requests, seed)) {
@@ -76,7 +90,7 @@ class KeysDuelTest {
         assertThat(told)
                 .as("waits that were told of something, beside %d that were not", pending)
                 .isPositive();
-        assertThat(indexes.known().size()).as("writes").isGreaterThan(REQUESTS / 10);
+        assertThat(indexes.known().size()).as("writes").isGreaterThan(count / 10);
     }
 
     private void compare(Requests.Request request, long seed) {
@@ -106,8 +120,9 @@ class KeysDuelTest {
         for (int i = 0; i < 3; i++) {
             compare(requests.next(), seed);
         }
-        String theirEvent = soon(their);
-        String ourEvent = soon(our);
+        long deadline = System.nanoTime() + EVENT_WAIT.toNanos();
+        String theirEvent = event(their, deadline);
+        String ourEvent = event(our, deadline);
         if (theirEvent == null && ourEvent == null) {
             their.cancel();
             our.cancel();
@@ -125,9 +140,9 @@ class KeysDuelTest {
         return true;
     }
 
-    private static @Nullable String soon(V2Client.Wait wait) throws Exception {
+    private static @Nullable String event(V2Client.Wait wait, long deadlineNanos) throws Exception {
         try {
-            return wait.body().get(150, TimeUnit.MILLISECONDS);
+            return wait.body().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             return null;
         }
@@ -149,6 +164,7 @@ class KeysDuelTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldTellOfTheEndOfNodesAsEtcdDoes() throws Exception {
         for (V2Client client : List.of(theirs, ours)) {
             client.put("/dir/in/file", "value=1");
