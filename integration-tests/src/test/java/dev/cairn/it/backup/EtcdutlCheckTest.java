@@ -114,7 +114,7 @@ class EtcdutlCheckTest {
     }
 
     @Test
-    void shouldFindNothingWrongWithWhatServersLeaveBehind() {
+    void shouldAcceptTheDirectoriesOfStoppedAndKilledServers() {
         for (Path data : List.of(oursStopped, oursKilled, realStopped, realKilled)) {
             String found = ours("check", data.toString()).success();
             assertThat(found).endsWith("sound\n").contains(" of cluster ");
@@ -216,7 +216,7 @@ class EtcdutlCheckTest {
     }
 
     @Test
-    void shouldLookThroughSnapshotsAndDatabases() throws Exception {
+    void shouldCheckEtcdDatabases() throws Exception {
         Path database = realStopped.resolve("member/snap/db");
         assertThat(ours("check", database.toString()).success()).endsWith("sound\n");
         byte[] whole = Files.readAllBytes(database);

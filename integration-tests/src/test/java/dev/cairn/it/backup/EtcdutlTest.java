@@ -62,7 +62,7 @@ class EtcdutlTest {
     }
 
     @Test
-    void shouldTellTheStatusOfSnapshots() throws Exception {
+    void shouldPrintTheStatusOfSnapshots() throws Exception {
         for (Path file : List.of(ourSnapshot, realSnapshot)) {
             for (String form : List.of("simple", "table", "json", "fields")) {
                 String expected =
@@ -106,7 +106,7 @@ class EtcdutlTest {
     }
 
     @Test
-    void shouldTellTheDigestOfKeyValues() throws Exception {
+    void shouldPrintTheHashOfKeyValues() throws Exception {
         for (Path file : List.of(ourSnapshot, realSnapshot)) {
             for (String form : List.of("simple", "table", "json", "fields", "protobuf")) {
                 assertSameHash(file, "-w", form);
@@ -149,7 +149,7 @@ class EtcdutlTest {
      * directory, ours or etcd's, the command fails.
      */
     @Test
-    void shouldTellTheDigestOfADataDirectoryThatIsNotInUse() throws Exception {
+    void shouldHashADataDirectoryOnlyWhenItIsNotInUse() throws Exception {
         for (Path program : List.of(Programs.ours(), Programs.real("etcd"))) {
             Path place = directory.resolve("of-" + program.getFileName() + program.hashCode());
             try (ServerProcess server = ServerProcess.start(program, place, QuickElection.and())) {
@@ -177,7 +177,7 @@ class EtcdutlTest {
 
     /** All pages of a snapshot of our server are in use, so every change of a value changes the digest. */
     @Test
-    void shouldTellChangedValuesApart() throws Exception {
+    void shouldPrintAnotherHashWhenAValueChanges() throws Exception {
         Path file = ourSnapshot;
         String sound = ours("snapshot", "status", file.toString()).success();
         byte[] bytes = Files.readAllBytes(file);
@@ -191,7 +191,7 @@ class EtcdutlTest {
     }
 
     @Test
-    void shouldRefuseWhatIsNoSnapshot() throws Exception {
+    void shouldRejectInvalidFilesAndCommands() throws Exception {
         Path text = Files.writeString(directory.resolve("text"), "no database");
         for (String[] wrong : new String[][] {
             {"snapshot", "status", text.toString()},

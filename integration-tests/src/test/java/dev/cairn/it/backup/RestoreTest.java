@@ -99,7 +99,7 @@ class RestoreTest {
     }
 
     /** The responses to all relevant read commands. */
-    private static List<String> answers(ServerProcess server, List<String> more) {
+    private static List<String> responses(ServerProcess server, List<String> more) {
         List<String> questions = new ArrayList<>(List.of(
                 "get --from-key a -w fields",
                 "lease list",
@@ -111,21 +111,21 @@ class RestoreTest {
                 "member list -w json",
                 "endpoint hashkv -w json"));
         questions.addAll(more);
-        List<String> answers = new ArrayList<>();
+        List<String> responses = new ArrayList<>();
         for (String question : questions) {
             List<String> arguments = new ArrayList<>(List.of(AS_ROOT));
             arguments.addAll(List.of(question.split(" ")));
             Command.Result result = Command.run(Command.etcdctl(server, arguments.toArray(String[]::new)), LIMIT);
             // The term is removed, since each start causes an election.
-            answers.add(question + ": "
+            responses.add(question + ": "
                     + result.out().replaceAll("\"(raft_term|RaftTerm)\" ?: ?\\d+", "")
                     + result.err().replaceAll("(?m)^\\{.*\\R", ""));
         }
-        return answers;
+        return responses;
     }
 
     /** The responses for both tools and both servers, with the same ports. */
-    private List<List<String>> answersOfAll(Path file, List<String> questions, String... flags) {
+    private List<List<String>> responsesOfAll(Path file, List<String> questions, String... flags) {
         List<List<String>> all = new ArrayList<>();
         ServerProcess server = ServerProcess.prepare(
                         Programs.real("etcd"), directory.resolve("restored"), QuickElection.and())
@@ -135,7 +135,7 @@ class RestoreTest {
                 for (Path program : List.of(Programs.real("etcd"), Programs.ours())) {
                     tool.run(flags(server, file, flags)).success();
                     server.withProgram(program).start();
-                    all.add(answers(server, questions));
+                    all.add(responses(server, questions));
                     ctl(server, AS_ROOT, "put", "goes", "on");
                     server.kill();
                     server.withoutData();
@@ -145,16 +145,16 @@ class RestoreTest {
         return all;
     }
 
-    private static void assertAllEqual(List<List<String>> answers) {
-        for (List<String> each : answers) {
-            assertThat(each).isEqualTo(answers.get(0));
+    private static void assertAllEqual(List<List<String>> responses) {
+        for (List<String> each : responses) {
+            assertThat(each).isEqualTo(responses.get(0));
         }
     }
 
     @Test
     void shouldRestoreWhatTheOfficialToolRestores() {
         for (Path file : List.of(ourSnapshot, realSnapshot)) {
-            List<List<String>> all = answersOfAll(file, List.of("get --from-key a --rev=45"));
+            List<List<String>> all = responsesOfAll(file, List.of("get --from-key a --rev=45"));
             assertAllEqual(all);
             assertThat(all.get(0).toString()).contains("after", "somebody", "\"hash\":");
         }
@@ -163,7 +163,7 @@ class RestoreTest {
     @Test
     void shouldBumpRevisionsAsTheOfficialToolDoes() {
         Path file = realSnapshot;
-        List<List<String>> all = answersOfAll(
+        List<List<String>> all = responsesOfAll(
                 file,
                 // A client that continues at its old revision is notified that it has been compacted.
                 List.of("get --from-key a --rev=45", "get after --rev=900", "endpoint hashkv --rev=1000"),
@@ -175,7 +175,7 @@ class RestoreTest {
     }
 
     @Test
-    void shouldFoundAClusterOfThree() {
+    void shouldRestoreAClusterOfThree() {
         Path file = ourSnapshot;
         List<ServerProcess> members = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
@@ -243,7 +243,7 @@ class RestoreTest {
     }
 
     @Test
-    void shouldRefuseWhatTheOfficialToolRefusesInItsWords() throws Exception {
+    void shouldFailWithTheErrorsOfTheOfficialTool() throws Exception {
         Path file = realSnapshot;
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 1;

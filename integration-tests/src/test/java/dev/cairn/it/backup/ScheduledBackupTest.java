@@ -69,7 +69,7 @@ class ScheduledBackupTest {
     }
 
     @Test
-    void shouldSaveWhatTheOfficialToolsTake() throws Exception {
+    void shouldWriteBackupsThatTheOfficialToolsAccept() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         long revision;
         long hash;
@@ -121,7 +121,7 @@ class ScheduledBackupTest {
     }
 
     @Test
-    void shouldRestoreWhatReadersSaw() throws Exception {
+    void shouldRestoreToARevisionOrATime() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         Backups archive = new Backups(backups);
         List<Long> revisions = new ArrayList<>();

@@ -117,7 +117,7 @@ class SnapshotTest {
     }
 
     @Test
-    void shouldCarryTheDigestThatRestoreAsksFor() throws Exception {
+    void shouldAppendTheDigestThatRestoreRequires() throws Exception {
         try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"))) {
             fill(ours);
             Path one = directory.resolve("one.db");

@@ -64,8 +64,8 @@ class TakeOverTest {
     }
 
     /** The responses to all relevant read commands. */
-    private static List<String> answers(ServerProcess server) {
-        List<String> answers = new ArrayList<>();
+    private static List<String> responses(ServerProcess server) {
+        List<String> responses = new ArrayList<>();
         for (String question : List.of(
                 "get --prefix=true key-",
                 "get --from-key \0 --order=ASCEND -w fields",
@@ -80,12 +80,12 @@ class TakeOverTest {
                 "endpoint hashkv")) {
             List<String> arguments = new ArrayList<>(List.of("--user=root:secret"));
             arguments.addAll(List.of(question.replace("\0", "a").split(" ")));
-            String answer = ctl(server, arguments.toArray(String[]::new));
+            String response = ctl(server, arguments.toArray(String[]::new));
             // Removes address, member ID and term, which differ between processes and starts.
-            answers.add(question + ": "
-                    + answer.replace(server.target(), "SERVER").replaceAll("\"(MemberID|RaftTerm)\" : \\d+", ""));
+            responses.add(question + ": "
+                    + response.replace(server.target(), "SERVER").replaceAll("\"(MemberID|RaftTerm)\" : \\d+", ""));
         }
-        return answers;
+        return responses;
     }
 
     private static void copy(Path from, Path to) throws IOException {
@@ -113,16 +113,16 @@ class TakeOverTest {
             etcd.kill();
             copy(etcd.dataDirectory(), directory.resolve("ours").resolve("data"));
             etcd.start();
-            return answers(etcd);
+            return responses(etcd);
         }
     }
 
     @Test
     @Tag("smoke")
-    void shouldAnswerAsTheEtcdWhoseDirectoryItTookOver() throws Exception {
+    void shouldServeTheSameDataAfterATakeOver() throws Exception {
         List<String> expected = oracle(60);
         try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"), FLAGS)) {
-            assertThat(answers(ours)).isEqualTo(expected);
+            assertThat(responses(ours)).isEqualTo(expected);
             Path snap = ours.dataDirectory().resolve("member/snap");
             assertThat(snap.resolve("db")).doesNotExist();
             assertThat(snap.resolve("db.taken-over")).exists();
@@ -135,7 +135,7 @@ class TakeOverTest {
 
     /** If it is repeatedly killed during the import, it starts the import again each time. */
     @Test
-    void shouldComeBackFromKillsDuringTheImport() throws Exception {
+    void shouldRecoverFromKillsDuringTheImport() throws Exception {
         List<String> expected = oracle(120);
         try (ServerProcess ours = ServerProcess.prepare(Programs.ours(), directory.resolve("ours"), FLAGS)) {
             for (int round = 0; round < 6; round++) {
@@ -156,7 +156,7 @@ class TakeOverTest {
                 starting.join();
             }
             ours.start();
-            assertThat(answers(ours)).isEqualTo(expected);
+            assertThat(responses(ours)).isEqualTo(expected);
         }
     }
 
@@ -166,33 +166,33 @@ class TakeOverTest {
 
     /** In both directions: etcd continues on the data of our killed server, and our server on that of a killed etcd. */
     @Test
-    void shouldGiveTheDirectoryBack() {
+    void shouldExportTheDirectoryForEtcd() {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("server"), FLAGS)) {
             fill(server, 60);
-            List<String> expected = answers(server);
+            List<String> expected = responses(server);
             assertThat(export(server).err()).contains("is in use by a server");
             server.kill();
             assertThat(export(server).success()).contains("member/snap/db");
             assertThat(export(server).err()).contains("already has an etcd database");
 
             server.withProgram(Programs.real("etcd")).start();
-            assertThat(answers(server)).isEqualTo(expected);
+            assertThat(responses(server)).isEqualTo(expected);
             ctl(server, "--user=root:secret", "put", "now", "etcd");
-            expected = answers(server);
+            expected = responses(server);
             server.kill();
 
             server.withProgram(Programs.ours()).start();
-            assertThat(answers(server)).isEqualTo(expected);
+            assertThat(responses(server)).isEqualTo(expected);
             assertThat(ctl(server, "--user=root:secret", "get", "now")).contains("etcd");
         }
     }
 
     /** If it is repeatedly killed during the export, it starts the export again each time. */
     @Test
-    void shouldComeBackFromKillsDuringTheExport() throws Exception {
+    void shouldRecoverFromKillsDuringTheExport() throws Exception {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("server"), FLAGS)) {
             fill(server, 60);
-            List<String> expected = answers(server);
+            List<String> expected = responses(server);
             server.kill();
             Path store = server.dataDirectory().resolve("member/lmdb");
             for (int round = 0; round < 6 && Files.exists(store); round++) {
@@ -216,7 +216,7 @@ class TakeOverTest {
                 assertThat(export(server).success()).contains("member/snap/db");
             }
             server.withProgram(Programs.real("etcd")).start();
-            assertThat(answers(server)).isEqualTo(expected);
+            assertThat(responses(server)).isEqualTo(expected);
         }
     }
 

@@ -44,7 +44,7 @@ class JetcdAuthTest {
     }
 
     @Test
-    void shouldManageUsersAndBeHeldToPermissions() throws Exception {
+    void shouldManageUsersAndEnforcePermissions() throws Exception {
         try (Client client = Client.builder().endpoints(server.clientUrl()).build()) {
             Auth auth = client.getAuthClient();
             get(auth.userAdd(bytes("root"), bytes("r")));
@@ -97,8 +97,8 @@ class JetcdAuthTest {
                 .build();
     }
 
-    private static <T> T get(CompletableFuture<T> answer) throws Exception {
-        return answer.get(WAIT_SECONDS, TimeUnit.SECONDS);
+    private static <T> T get(CompletableFuture<T> response) throws Exception {
+        return response.get(WAIT_SECONDS, TimeUnit.SECONDS);
     }
 
     private static ByteSequence bytes(String text) {

@@ -75,7 +75,7 @@ class MembershipTest {
     }
 
     @Test
-    void shouldGoOnBesideALearnerAfterARestart() {
+    void shouldServeWithAnAbsentLearnerAfterARestart() {
         List<String> outcomes = onBoth(session -> {
             session.outcome("add", () -> session.add(true, OTHER_URL));
             session.server.terminate(LIMIT);
@@ -103,7 +103,7 @@ class MembershipTest {
 
     @Test
     @MostlyWaits
-    void shouldLoseItsQuorumToAVoterThatNeverComes() {
+    void shouldLoseTheQuorumWhenAnAddedVoterNeverStarts() {
         List<String> outcomes = onBoth(session -> {
             session.outcome("add", () -> session.add(false, OTHER_URL));
             session.until(status -> status.getLeader() == 0);
@@ -122,7 +122,7 @@ class MembershipTest {
 
     /** Requests that crash the real etcd: invalid URLs, and the removal of the last voter. */
     @Test
-    void shouldSurviveWhatEtcdDoesNot() {
+    void shouldRejectRequestsThatCrashEtcd() {
         try (ServerProcess server = ServerProcess.start(
                         Programs.ours(), directory.resolve("ours"), "--strict-reconfig-check=false");
                 Session session = new Session(server)) {

@@ -33,7 +33,7 @@ class ReflectionTest {
     Path directory;
 
     @Test
-    void shouldTellOfEveryServiceAndDescribeIt() throws Exception {
+    void shouldListAndDescribeEveryService() throws Exception {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory)) {
             ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
                     .usePlaintext()

@@ -47,7 +47,7 @@ import java.util.function.Supplier;
  */
 final class Client implements AutoCloseable {
     private static final int IN_FLIGHT_MAX = 200;
-    private static final Duration ANSWER = Duration.ofSeconds(10);
+    private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
 
     private final ManagedChannel channel;
 
@@ -56,15 +56,15 @@ final class Client implements AutoCloseable {
     }
 
     private KVGrpc.KVBlockingStub kv() {
-        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(ANSWER);
+        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_LIMIT);
     }
 
     private LeaseGrpc.LeaseBlockingStub leases() {
-        return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(ANSWER);
+        return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_LIMIT);
     }
 
     private MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
-        return MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(ANSWER);
+        return MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_LIMIT);
     }
 
     long put(String key, String value, long lease) {
@@ -148,7 +148,7 @@ final class Client implements AutoCloseable {
         return untilDone(() -> {
             CompletableFuture<Long> renewed = new CompletableFuture<>();
             StreamObserver<LeaseKeepAliveRequest> requests = LeaseGrpc.newStub(channel)
-                    .withDeadlineAfter(ANSWER)
+                    .withDeadlineAfter(CALL_LIMIT)
                     .leaseKeepAlive(new StreamObserver<LeaseKeepAliveResponse>() {
                         @Override
                         public void onNext(LeaseKeepAliveResponse response) {

@@ -45,7 +45,7 @@ class ClusterTest {
 
     @Test
     @MostlyWaits
-    void shouldGoOnWhenTheLeaderIsKilledAndTakeItBack() {
+    void shouldElectANewLeaderAtOnceWhenTheLeaderIsKilled() {
         // Longer than any pause of the machine, so that only the killed leader can cause an election.
         List<String> patient = List.of("--election-timeout=10000");
         try (Group group = Group.found(directory, patient, Group.ours(), Group.ours(), Group.ours())) {
@@ -82,7 +82,7 @@ class ClusterTest {
     }
 
     @Test
-    void shouldHandLeadershipOverWhenTold() {
+    void shouldTransferLeadershipOnSigterm() {
         try (Group group = three()) {
             int leader = group.awaitLeader();
             int other = (leader + 1) % 3;
@@ -96,7 +96,7 @@ class ClusterTest {
     }
 
     @Test
-    void shouldShowEventsOfAllMembersToAWatcherOfAny() {
+    void shouldKeepDeliveringEventsAfterTheLeaderIsKilled() {
         try (Group group = three()) {
             int leader = group.awaitLeader();
             int watched = (leader + 1) % 3;
@@ -120,7 +120,7 @@ class ClusterTest {
     }
 
     @Test
-    void shouldRenewAndRevokeLeasesWhoeverIsAsked() {
+    void shouldRenewAndExpireLeasesThroughAnyMember() {
         try (Group group = three()) {
             int leader = group.awaitLeader();
             int follower = (leader + 1) % 3;
@@ -153,7 +153,7 @@ class ClusterTest {
 
     @Test
     @MostlyWaits
-    void shouldRefuseWritesWithoutAQuorumAndGoOnWithOne() {
+    void shouldRejectWritesUntilTheQuorumIsBack() {
         try (Group group = three()) {
             group.ctlUntilDone(0, "put", "k", "1");
             group.member(1).kill();
@@ -169,7 +169,7 @@ class ClusterTest {
     }
 
     @Test
-    void shouldNotAnswerFromAStaleStateAfterAPause() {
+    void shouldNotServeStaleReadsAfterAPause() {
         try (Group group = three()) {
             int leader = group.awaitLeader();
             int other = (leader + 1) % 3;
@@ -199,7 +199,7 @@ class ClusterTest {
     }
 
     @Test
-    void shouldGoOnAloneWhenForcedTo() {
+    void shouldRunAloneAfterForceNewCluster() {
         try (Group group = three()) {
             group.ctlUntilDone(1, "put", "k", "v");
             assertThat(group.values(0, "k")).containsExactly("v");

@@ -40,7 +40,7 @@ class DiscoveryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldFoundOneClusterOfBothMakes(boolean ourService) {
+    void shouldBootstrapAMixedCluster(boolean ourService) {
         try (ServerProcess service = ServerProcess.start(
                         ourService ? Group.ours() : Group.real(), directory.resolve("service"), QuickElection.and());
                 Group group = Group.found(directory)) {
@@ -128,7 +128,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void shouldShowWhoItIs() {
+    void shouldAuthenticateToTheService() {
         ServerProcess service = ServerProcess.prepare(Group.real(), directory.resolve("service"))
                 .reserve();
         String url = "https://" + service.target();
@@ -172,7 +172,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void shouldNotFoundAClusterWithoutItself() {
+    void shouldRejectMembersWithTheSameName() {
         try (ServerProcess service =
                         ServerProcess.start(Group.ours(), directory.resolve("service"), QuickElection.and());
                 Group group = Group.found(directory)) {
@@ -219,13 +219,13 @@ class DiscoveryTest {
     }
 
     private static Map<String, String> pairs(ServerProcess service, String prefix) {
-        JsonObject answer = JsonParser.parseString(
+        JsonObject response = JsonParser.parseString(
                         Command.run(Command.etcdctl(service, "get", "--prefix", prefix, "-w", "json"), Group.LIMIT)
                                 .success())
                 .getAsJsonObject();
         Map<String, String> pairs = new TreeMap<>();
-        if (answer.has("kvs")) {
-            for (JsonElement pair : answer.getAsJsonArray("kvs")) {
+        if (response.has("kvs")) {
+            for (JsonElement pair : response.getAsJsonArray("kvs")) {
                 pairs.put(
                         text(pair.getAsJsonObject().get("key")),
                         text(pair.getAsJsonObject().get("value")));

@@ -74,7 +74,7 @@ class FaultsTest {
     Path directory;
 
     @Test
-    void shouldLookLikeOneEtcdWhateverHappens() throws Exception {
+    void shouldStayConsistentUnderFaults() throws Exception {
         String missing = Network.missing();
         assumeTrue(missing == null, "Skipped: " + missing);
         long seed = Seed.choose();

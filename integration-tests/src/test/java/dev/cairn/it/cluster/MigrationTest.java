@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class MigrationTest {
     /** The number of requests answered between two steps. */
-    private static final int ANSWERS = 200;
+    private static final int RESPONSES = 200;
 
     /** Keeps the log so short that a joining member needs a snapshot. */
     private static final List<String> FLAGS = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
@@ -37,14 +37,14 @@ class MigrationTest {
         long seed = Seed.choose();
         try (Group group = Group.found(directory, FLAGS, Group.real(), Group.real(), Group.real());
                 Load load = Load.start(group.targets(), seed)) {
-            load.awaitMore(ANSWERS, Group.LIMIT);
+            load.awaitMore(RESPONSES, Group.LIMIT);
             for (int i = 0; i < 3; i++) {
                 takeOver(group, i);
                 load.awaitService(i, Group.LIMIT);
-                load.awaitMore(ANSWERS, Group.LIMIT);
+                load.awaitMore(RESPONSES, Group.LIMIT);
             }
             group.makeLeader(0);
-            load.awaitMore(ANSWERS, Group.LIMIT);
+            load.awaitMore(RESPONSES, Group.LIMIT);
             for (int i = 0; i < 3; i++) {
                 // Makes one of our members the leader, as long as there is one.
                 group.makeLeader((i + 1) % 3);
@@ -54,7 +54,7 @@ class MigrationTest {
                     giveBack(group, i);
                 }
                 load.awaitService(i, Group.LIMIT);
-                load.awaitMore(ANSWERS, Group.LIMIT);
+                load.awaitMore(RESPONSES, Group.LIMIT);
             }
             System.out.println(load.finish(Group.LIMIT));
             assertThat(load.longestFailing()).isLessThan(Group.LIMIT);

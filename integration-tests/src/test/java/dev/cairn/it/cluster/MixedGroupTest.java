@@ -106,23 +106,23 @@ class MixedGroupTest {
             addUsers(group);
             for (int leader = 0; leader < 3; leader++) {
                 group.makeLeader(leader);
-                shouldWriteAndReadEverywhere(group, leader);
-                shouldShareLeases(group, leader);
+                checkWritesAndReads(group, leader);
+                checkLeases(group, leader);
                 long brief = grantBrief(group, leader);
-                shouldObeyUsers(group, leader);
-                shouldCompact(group, leader);
-                shouldCatchUpBySnapshot(group, leader);
-                shouldHaveEnded(group, brief);
+                checkAuth(group, leader);
+                checkCompaction(group, leader);
+                checkCatchUpBySnapshot(group, leader);
+                checkExpiry(group, brief);
                 if (leader == mix.host()) {
-                    shouldChangeMembers(group, mix.joiner());
+                    checkMembershipChange(group, mix.joiner());
                 }
             }
-            shouldStopAtTheQuota(group);
-            shouldComeBackTogether(group);
+            checkBackendQuota(group);
+            checkRestartOfAll(group);
         }
     }
 
-    private static void shouldWriteAndReadEverywhere(Group group, int leader) {
+    private static void checkWritesAndReads(Group group, int leader) {
         for (int i = 0; i < 3; i++) {
             String key = "l" + leader + "m" + i;
             group.client(i).put(key, key, 0);
@@ -141,7 +141,7 @@ class MixedGroupTest {
         }
     }
 
-    private static void shouldShareLeases(Group group, int leader) {
+    private static void checkLeases(Group group, int leader) {
         for (int i = 0; i < 3; i++) {
             String key = "leased-" + leader + i;
             long lease = group.client(i).grant(600);
@@ -164,7 +164,7 @@ class MixedGroupTest {
         return lease;
     }
 
-    private static void shouldHaveEnded(Group group, long lease) {
+    private static void checkExpiry(Group group, long lease) {
         for (int i = 0; i < 3; i++) {
             int asked = i;
             await("the end of the lease")
@@ -185,7 +185,7 @@ class MixedGroupTest {
         group.ctlUntilDone(2, "user", "grant-role", "somebody", "some");
     }
 
-    private static void shouldObeyUsers(Group group, int leader) {
+    private static void checkAuth(Group group, int leader) {
         group.ctlUntilDone((leader + 1) % 3, "auth", "enable");
         for (int i = 0; i < 3; i++) {
             group.ctlUntilDone(i, "--user=somebody:secret", "put", ALLOWED, "by m" + i);
@@ -210,7 +210,7 @@ class MixedGroupTest {
      * After the compaction, the leader compares the digests that all members have stored for it, and those of the whole
      * stores.
      */
-    private static void shouldCompact(Group group, int leader) {
+    private static void checkCompaction(Group group, int leader) {
         String log = group.member(leader).log();
         int stores = count(log, "finished peer corruption check");
         int compactions = count(log, "successfully checked hash on whole cluster");
@@ -221,7 +221,7 @@ class MixedGroupTest {
             return count(now, "finished peer corruption check") > stores
                     && count(now, "successfully checked hash on whole cluster") > compactions;
         });
-        shouldHaveNoAlarm(group);
+        assertNoAlarm(group);
     }
 
     private static int count(String text, String part) {
@@ -232,14 +232,14 @@ class MixedGroupTest {
         return count;
     }
 
-    private static void shouldHaveNoAlarm(Group group) {
+    private static void assertNoAlarm(Group group) {
         for (int i = 0; i < 3; i++) {
             assertThat(group.client(i).alarms()).isEmpty();
         }
     }
 
     /** The next member is killed, misses more entries than the log keeps, and receives a snapshot. */
-    private static void shouldCatchUpBySnapshot(Group group, int leader) throws Exception {
+    private static void checkCatchUpBySnapshot(Group group, int leader) throws Exception {
         int away = (leader + 1) % 3;
         group.member(away).kill();
         group.client((leader + 2) % 3).put("without-" + away, "v", 0);
@@ -252,26 +252,26 @@ class MixedGroupTest {
         assertThat(group.client(away).values("without-" + away, "")).containsExactly("v");
         assertThat(group.client(away).timeToLive(lease).getTTL()).isBetween(900L, 1000L);
         for (String table : List.of("user list", "member list")) {
-            shouldListAlike(group, away, leader, table);
+            assertSameList(group, away, leader, table);
         }
         // Retried, since the short lease may expire between the two calls.
         await("leases at m" + away)
                 .atMost(Group.LIMIT)
-                .untilAsserted(() -> shouldListAlike(group, away, leader, "lease list"));
+                .untilAsserted(() -> assertSameList(group, away, leader, "lease list"));
         group.client(away).put("back-" + away, "v", 0);
         assertThat(group.client(leader).values("back-" + away, "")).containsExactly("v");
         group.awaitEqualStores();
-        shouldHaveNoAlarm(group);
+        assertNoAlarm(group);
     }
 
-    private static void shouldListAlike(Group group, int one, int other, String table) {
+    private static void assertSameList(Group group, int one, int other, String table) {
         assertThat(group.ctlUntilDone(one, table.split(" ")).lines())
                 .containsExactlyInAnyOrderElementsOf(
                         group.ctlUntilDone(other, table.split(" ")).lines().toList());
     }
 
     /** A fourth member joins as a learner, is promoted, leads and is removed. */
-    private static void shouldChangeMembers(Group group, Path server) {
+    private static void checkMembershipChange(Group group, Path server) {
         int joiner = group.prepare(server);
         group.changeUntilDone(
                 "member",
@@ -300,7 +300,7 @@ class MixedGroupTest {
         group.awaitEqualStores();
     }
 
-    private static void shouldStopAtTheQuota(Group group) {
+    private static void checkBackendQuota(Group group) {
         int written = fill(group);
         assertThat(written).isBetween(1, QUOTA_IN_BIGS);
         for (int i = 0; i < 3; i++) {
@@ -317,7 +317,7 @@ class MixedGroupTest {
         // Only the member that received the compaction request has waited for it. On the other members, a
         // defragmentation frees no space until the compaction has finished, so it is repeated.
         await("room").atMost(Group.LIMIT).pollDelay(Duration.ZERO).until(() -> makeRoom(group));
-        shouldHaveNoAlarm(group);
+        assertNoAlarm(group);
         group.awaitEqualStores();
     }
 
@@ -351,7 +351,7 @@ class MixedGroupTest {
         return QUOTA_IN_BIGS + 1;
     }
 
-    private static void shouldComeBackTogether(Group group) {
+    private static void checkRestartOfAll(Group group) {
         for (int i = 0; i < 3; i++) {
             group.member(i).kill();
         }
@@ -361,6 +361,6 @@ class MixedGroupTest {
             assertThat(group.client(i).values("missed-", "missed.")).hasSize(3 * MISSED);
         }
         group.awaitEqualStores();
-        shouldHaveNoAlarm(group);
+        assertNoAlarm(group);
     }
 }

@@ -64,7 +64,7 @@ class PeerCertificatesTest {
     }
 
     @Test
-    void shouldTakeCertificatesThatBelongToTheirAddress() {
+    void shouldAcceptCertificatesThatMatchTheirAddress() {
         assertThat(taken())
                 .containsExactly(
                         "no names",
@@ -76,19 +76,19 @@ class PeerCertificatesTest {
     }
 
     @Test
-    void shouldTakeCertificatesFromAnywhereWhereToldTo() {
+    void shouldAcceptCertificatesFromAnyAddressIfConfigured() {
         assertThat(taken("--peer-skip-client-san-verification")).containsExactlyElementsOf(clients.keySet());
     }
 
     @Test
-    void shouldTakeCertificatesWithAnAllowedSubject() {
+    void shouldAcceptCertificatesWithAnAllowedSubject() {
         assertThat(taken("--peer-skip-client-san-verification", "--peer-cert-allowed-cn=x,b,c"))
                 .containsExactly(
                         "an unknown host", "another address and an unknown host", "another subject", "two hosts");
     }
 
     @Test
-    void shouldTakeCertificatesForAnAllowedHost() {
+    void shouldAcceptCertificatesForAnAllowedHost() {
         assertThat(taken("--peer-skip-client-san-verification", "--peer-cert-allowed-hostname=h1.invalid,10.0.0.1"))
                 .containsExactly(
                         "another address",
@@ -110,7 +110,7 @@ class PeerCertificatesTest {
     }
 
     @Test
-    void shouldStandInOneClusterWithEtcdUnderAllRules() throws GeneralSecurityException, IOException {
+    void shouldFormAClusterWithEtcdUnderAllRules() throws GeneralSecurityException, IOException {
         try (Group group = Group.found(directory)) {
             for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
                 group.prepare(server);
@@ -165,7 +165,7 @@ class PeerCertificatesTest {
             group.start(0);
             List<String> taken = new ArrayList<>();
             clients.forEach((what, context) -> {
-                if (answers(context, secure(member))) {
+                if (responses(context, secure(member))) {
                     taken.add(what);
                 }
             });
@@ -187,19 +187,19 @@ class PeerCertificatesTest {
         }
     }
 
-    private static boolean answers(SSLContext context, String url) {
+    private static boolean responses(SSLContext context, String url) {
         HttpClient client = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .sslContext(context)
                 .connectTimeout(PATIENCE)
                 .build();
         try {
-            HttpResponse<String> answer = client.send(
+            HttpResponse<String> response = client.send(
                     HttpRequest.newBuilder(URI.create(url + "/version"))
                             .timeout(PATIENCE)
                             .build(),
                     HttpResponse.BodyHandlers.ofString());
-            assertThat(answer.statusCode()).isEqualTo(200);
+            assertThat(response.statusCode()).isEqualTo(200);
             return true;
         } catch (java.net.http.HttpTimeoutException e) {
             throw new AssertionError("neither taken nor refused", e);

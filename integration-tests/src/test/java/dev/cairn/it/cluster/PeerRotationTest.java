@@ -181,8 +181,8 @@ class PeerRotationTest {
             socket.getOutputStream()
                     .write("GET /version HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"
                             .getBytes(StandardCharsets.US_ASCII));
-            String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            return answer.startsWith("HTTP/1.1 200 ")
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            return response.startsWith("HTTP/1.1 200 ")
                     ? (X509Certificate) socket.getSession().getPeerCertificates()[0]
                     : null;
         } catch (IOException e) {

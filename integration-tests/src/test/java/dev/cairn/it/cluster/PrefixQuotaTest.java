@@ -39,7 +39,7 @@ class PrefixQuotaTest {
     }
 
     @Test
-    void shouldRefuseAlikeAfterASnapshotAndARestore() {
+    void shouldEnforceQuotasAfterASnapshotAndARestore() {
         Path backup = directory.resolve("backup.db");
         List<String> flags = List.of("--snapshot-catchup-entries=1", "--accounting-prefixes=/team/,/none/");
         try (Group group = Group.found(directory, flags, Group.ours(), Group.ours(), Group.ours())) {

@@ -62,7 +62,7 @@ class SnapshotCatchUpTest {
                 .until(() -> group.member(2).logTail().contains(RECEIVING));
     }
 
-    private static void shouldHaveCaughtUp(Group group) {
+    private static void assertCaughtUp(Group group) {
         group.awaitEqualStores();
         for (String table : List.of("lease list", "user list", "member list")) {
             assertThat(group.ctlUntilDone(2, table.split(" "))).isEqualTo(group.ctlUntilDone(0, table.split(" ")));
@@ -97,7 +97,7 @@ class SnapshotCatchUpTest {
             } finally {
                 watch.kill();
             }
-            shouldHaveCaughtUp(group);
+            assertCaughtUp(group);
         }
     }
 
@@ -115,7 +115,7 @@ class SnapshotCatchUpTest {
 
     /** Our member is killed at random times between the arrival of the snapshot and the end of its installation. */
     @Test
-    void shouldComeBackFromKillsWhileItCatchesUp() throws Exception {
+    void shouldRecoverFromKillsWhileItCatchesUp() throws Exception {
         long seed = Seed.choose();
         Random random = new Random(seed);
         try (Group group = found(true, true)) {
@@ -140,7 +140,7 @@ class SnapshotCatchUpTest {
                 starting.join();
             }
             group.start(2);
-            shouldHaveCaughtUp(group);
+            assertCaughtUp(group);
         } catch (AssertionError e) {
             throw new AssertionError("replay: " + Seed.replay(seed), e);
         }

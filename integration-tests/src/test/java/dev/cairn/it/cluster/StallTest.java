@@ -30,7 +30,7 @@ class StallTest {
     @TempDir
     Path directory;
 
-    private static void putWithoutAnswer(ServerProcess server) {
+    private static void putWithoutResponse(ServerProcess server) {
         assertThat(Command.run(Command.etcdctl(server, "--command-timeout=1s", "put", "a", "b"), Group.LIMIT)
                         .exit())
                 .isNotZero();
@@ -38,13 +38,13 @@ class StallTest {
 
     @Test
     @MostlyWaits
-    void shouldBeAliveButNotReadyWhileItsLogStandsStill() {
+    void shouldBeLiveButNotReadyWhileTheLogLoopStalls() {
         try (ServerProcess server =
                 ServerProcess.prepare(Group.ours(), directory).withFailPoints()) {
             server.start();
             assertThat(server.page("/readyz")).isEqualTo("200 ok");
             FailPointControl.set(server, "raftBeforeSave", FOREVER);
-            putWithoutAnswer(server);
+            putWithoutResponse(server);
 
             assertThat(server.page("/readyz")).startsWith("503").contains("linearizable_read failed");
             // Long enough for a deadlock to be told from a slow disk.
@@ -69,12 +69,12 @@ class StallTest {
     }
 
     @Test
-    void shouldHandOverWhenItsApplyLoopStandsStill() {
+    void shouldTransferLeadershipWhenTheApplyLoopStalls() {
         try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
             int leader = group.awaitLeader();
             ServerProcess stuck = group.member(leader);
             FailPointControl.set(stuck, "beforeApplyOneEntryNormal", FOREVER);
-            putWithoutAnswer(stuck);
+            putWithoutResponse(stuck);
             stuck.await("another leader", Group.LIMIT, () -> group.awaitLeader() != leader);
             assertThat(stuck.page("/readyz")).contains("etcd-apply has made no progress");
             group.ctlUntilDone((leader + 1) % 3, "put", "a", "c");

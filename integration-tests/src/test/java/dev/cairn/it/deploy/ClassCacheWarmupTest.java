@@ -23,7 +23,7 @@ class ClassCacheWarmupTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"http", "https"})
-    void shouldBeAnswered(String scheme) {
+    void shouldCompleteTheWarmupCalls(String scheme) {
         try (ServerProcess server =
                 ServerProcess.prepare(Programs.ours(), directory).reserve()) {
             String url = scheme + "://" + server.target();

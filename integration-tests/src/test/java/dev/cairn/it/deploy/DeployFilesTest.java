@@ -112,7 +112,7 @@ class DeployFilesTest {
     /** A unit with {@code Type=notify} waits for this message. */
     @Test
     @EnabledOnOs(OS.LINUX)
-    void shouldTellTheServiceManagerThatItServes() throws Exception {
+    void shouldNotifyTheServiceManagerWhenReady() throws Exception {
         Epoll.ensureAvailability();
         Path path = directory.resolve("notify");
         Socket manager = Socket.newSocketDomainDgram();

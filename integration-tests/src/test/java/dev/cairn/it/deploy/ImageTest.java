@@ -63,7 +63,7 @@ class ImageTest {
     }
 
     @Test
-    void shouldHoldWhatItsDocumentsName() throws Exception {
+    void shouldContainTheFilesThatItsDocumentsName() throws Exception {
         List<String> missing = new ArrayList<>();
         try (Stream<Path> files = Files.walk(distribution)) {
             for (Path page : files.filter(
@@ -84,7 +84,7 @@ class ImageTest {
     }
 
     @Test
-    void shouldHoldWhatTheImageNames() throws Exception {
+    void shouldContainTheFilesThatTheImageNames() throws Exception {
         Matcher paths = Pattern.compile("/opt/cairn/([a-z][a-z/.]*)")
                 .matcher(Files.readString(distribution.resolve("deploy/container/Dockerfile")));
         List<String> named = new ArrayList<>();

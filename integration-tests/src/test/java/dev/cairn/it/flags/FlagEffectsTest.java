@@ -83,7 +83,7 @@ class FlagEffectsTest {
     }
 
     @Test
-    void shouldFollowAFileAndNothingBesideIt() throws Exception {
+    void shouldIgnoreFlagsAndVariablesWithAConfigFile() throws Exception {
         ServerProcess server = server().reserve();
         Map<String, String> settings = settings();
         settings.put("name", "default");
@@ -104,7 +104,7 @@ class FlagEffectsTest {
     }
 
     @Test
-    void shouldDefragmentAtTheStartWhenEnoughWouldComeFree() {
+    void shouldDefragmentAtTheStartAboveTheThreshold() {
         try (ServerProcess server = server().withFlags("--backend-batch-interval=1ms")) {
             server.start();
             // Random, so that compression leaves most of it.

@@ -99,7 +99,7 @@ class GatewayAccessTest {
     }
 
     @Test
-    void shouldLeaveTheGatewayOut() {
+    void shouldNotServeTheGatewayWhenItIsDisabled() {
         try (HttpDuel duel = new HttpDuel(directory, "--enable-grpc-gateway=false")) {
             duel.call("/v3/kv/range", "{}");
             duel.request("GET", "/v3", "");

@@ -39,7 +39,8 @@ class GatewayCallsTest {
     }
 
     private static void keys(HttpDuel duel) {
-        HttpDuel.Seen first = duel.call("/v3/kv/put", "{\"key\":\"" + b("foo") + "\",\"value\":\"" + b("bar") + "\"}");
+        HttpDuel.Response first =
+                duel.call("/v3/kv/put", "{\"key\":\"" + b("foo") + "\",\"value\":\"" + b("bar") + "\"}");
         assertThat(first.status()).isEqualTo(200);
         assertThat(first.headers()).containsEntry(GRPC_TYPE, "application/grpc");
         duel.call("/v3/kv/put", "{\"key\":\"" + b("foo") + "\",\"value\":\"/-_+\",\"prevKv\":true}");
@@ -220,7 +221,7 @@ class GatewayCallsTest {
     }
 
     @Test
-    void shouldFindTheSameMistakes() {
+    void shouldReportTheSameErrors() {
         try (HttpDuel duel = new HttpDuel(directory)) {
             for (String body : BAD_BODIES) {
                 duel.call("/v3/kv/range", body);

@@ -80,7 +80,7 @@ class GatewayFuzzTest {
     Path directory;
 
     @Test
-    void shouldFindTheSameFaults() {
+    void shouldReportTheSameErrors() {
         long seed = Seed.choose();
         Random random = new Random(seed);
         try (HttpDuel duel = new HttpDuel(directory)) {

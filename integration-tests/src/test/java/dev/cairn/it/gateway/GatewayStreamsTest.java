@@ -80,21 +80,21 @@ class GatewayStreamsTest {
      * responses only after the request has ended.
      */
     @Test
-    void shouldAnswerEachMessageOfARequestThatGoesOn() {
+    void shouldRespondToEachMessageOfAnOpenRequest() {
         try (HttpDuel duel = new HttpDuel(directory)) {
             duel.call("/v3/lease/grant", "{\"ID\":\"77\",\"TTL\":\"600\"}");
             assertThat(talk(duel.ours, "/v3/lease/keepalive", "{\"ID\":\"77\"}"))
                     .hasSize(3)
-                    .allMatch(answer -> answer.contains("\"ID\":\"77\",\"TTL\":\"600\""));
+                    .allMatch(response -> response.contains("\"ID\":\"77\",\"TTL\":\"600\""));
             assertThat(talk(duel.ours, "/v3/watch", "{\"create_request\":{\"key\":\"" + b("a") + "\"}}"))
                     .hasSize(3)
-                    .allMatch(answer -> answer.contains("\"created\":true"));
+                    .allMatch(response -> response.contains("\"created\":true"));
         }
     }
 
     /** The responses to three messages, each read before the next message is sent. */
     private static List<String> talk(ServerProcess server, String path, String message) {
-        List<String> answers = new ArrayList<>();
+        List<String> responses = new ArrayList<>();
         try (Socket socket = new Socket("127.0.0.1", server.clientPort())) {
             socket.setSoTimeout((int) LIMIT.toMillis());
             BufferedReader in =
@@ -109,12 +109,12 @@ class GatewayStreamsTest {
                 while (line != null && !line.startsWith("{")) {
                     line = in.readLine();
                 }
-                answers.add(HttpDuel.masked(String.valueOf(line)));
+                responses.add(HttpDuel.masked(String.valueOf(line)));
             }
         } catch (IOException e) {
-            answers.add(e.toString());
+            responses.add(e.toString());
         }
-        return answers;
+        return responses;
     }
 
     private static void watches(HttpDuel duel) {
@@ -191,7 +191,7 @@ class GatewayStreamsTest {
     }
 
     @Test
-    void shouldGiveUpACallWhoseClientHasGone() throws Exception {
+    void shouldCancelACallWhoseClientHasDisconnected() throws Exception {
         try (HttpDuel duel = new HttpDuel(directory)) {
             duel.call("/v3/lease/grant", "{\"ID\":1,\"TTL\":300}");
             duel.call("/v3/lease/grant", "{\"ID\":2,\"TTL\":300}");

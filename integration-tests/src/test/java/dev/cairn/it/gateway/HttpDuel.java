@@ -81,7 +81,7 @@ final class HttpDuel implements AutoCloseable {
     private final List<String> differences = new ArrayList<>();
 
     /** A response in the form in which it is compared. */
-    record Seen(int status, Map<String, String> headers, String body) {}
+    record Response(int status, Map<String, String> headers, String body) {}
 
     HttpDuel(Path directory, String... flags) {
         ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"), flags);
@@ -109,7 +109,7 @@ final class HttpDuel implements AutoCloseable {
     /**
      * Sends the same call to both servers; returns the response of the real one. If ours differs, {@link #check} fails.
      */
-    Seen call(String path, String body, String... headers) {
+    Response call(String path, String body, String... headers) {
         return request("POST", path, body, headers);
     }
 
@@ -117,9 +117,9 @@ final class HttpDuel implements AutoCloseable {
      * Sends the same request to both servers; returns the response of the real one. If ours differs, {@link #check}
      * fails.
      */
-    Seen request(String method, String path, String body, String... headers) {
-        Seen expected = send(real, method, path, body, headers);
-        Seen actual = send(ours, method, path, body, headers);
+    Response request(String method, String path, String body, String... headers) {
+        Response expected = send(real, method, path, body, headers);
+        Response actual = send(ours, method, path, body, headers);
         note(method + " " + path + " " + shortened(body) + " " + List.of(headers), actual, expected);
         if (expected.status() != 404 && expected.status() != 501) {
             paths.add(path);
@@ -168,15 +168,15 @@ final class HttpDuel implements AutoCloseable {
 
     /** The number of keys in a range on one server. */
     int count(ServerProcess server, String range) {
-        JsonObject answer = JsonParser.parseString(
+        JsonObject response = JsonParser.parseString(
                         text(server, "POST", "/v3/kv/range", range).body())
                 .getAsJsonObject();
-        return answer.has("count") ? answer.get("count").getAsInt() : 0;
+        return response.has("count") ? response.get("count").getAsInt() : 0;
     }
 
-    private Seen send(ServerProcess server, String method, String path, String body, String... headers) {
-        HttpResponse<String> answer = text(server, method, path, body, headers);
-        return new Seen(answer.statusCode(), headers(answer), masked(answer.body()));
+    private Response send(ServerProcess server, String method, String path, String body, String... headers) {
+        HttpResponse<String> response = text(server, method, path, body, headers);
+        return new Response(response.statusCode(), headers(response), masked(response.body()));
     }
 
     private HttpResponse<String> text(
@@ -244,11 +244,11 @@ final class HttpDuel implements AutoCloseable {
         final int status;
         final Map<String, String> headers;
 
-        private Lines(HttpResponse<InputStream> answer) {
-            body = answer.body();
+        private Lines(HttpResponse<InputStream> response) {
+            body = response.body();
             lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8));
-            status = answer.statusCode();
-            headers = headers(answer);
+            status = response.statusCode();
+            headers = headers(response);
         }
 
         /** The next line, masked; "end" after the last one. */
@@ -293,9 +293,9 @@ final class HttpDuel implements AutoCloseable {
         }
     }
 
-    private static Map<String, String> headers(HttpResponse<?> answer) {
+    private static Map<String, String> headers(HttpResponse<?> response) {
         Map<String, String> headers = new TreeMap<>();
-        answer.headers().map().forEach((name, values) -> {
+        response.headers().map().forEach((name, values) -> {
             if (COMPARED.contains(name.toLowerCase(java.util.Locale.ROOT))) {
                 headers.put(name.toLowerCase(java.util.Locale.ROOT), String.join(" | ", values));
             }

@@ -102,7 +102,7 @@ class LockServicesTest {
     }
 
     @Test
-    void shouldLockInTheOrderOfComing() throws Exception {
+    void shouldGrantLocksInArrivalOrder() throws Exception {
         compare((client, other, transcript) -> {
             List<ListenableFuture<LockResponse>> contenders = new ArrayList<>();
             for (int i = 1; i <= 5; i++) {
@@ -121,7 +121,7 @@ class LockServicesTest {
     }
 
     @Test
-    void shouldGiveOneLeaseOnePlace() throws Exception {
+    void shouldQueueEachLeaseOnce() throws Exception {
         compare((client, other, transcript) -> {
             long lease = client.grant(1);
             LockResponse held = get(client.lock("l", lease));
@@ -139,7 +139,7 @@ class LockServicesTest {
     }
 
     @Test
-    void shouldTakeAwayWhoGivesUp() throws Exception {
+    void shouldDequeueACallerThatCancels() throws Exception {
         compare((client, other, transcript) -> {
             LockResponse held = get(client.lock("l", client.grant(1)));
             ListenableFuture<LockResponse> cancelled = client.lock("l", client.grant(2));
@@ -167,7 +167,7 @@ class LockServicesTest {
     }
 
     @Test
-    void shouldTellThatTheSessionHasExpired() throws Exception {
+    void shouldReportAnExpiredSession() throws Exception {
         compare((client, other, transcript) -> {
             LockResponse held = get(client.lock("l", client.grant(1)));
             ListenableFuture<LockResponse> waiting = client.lock("l", client.grant(2));

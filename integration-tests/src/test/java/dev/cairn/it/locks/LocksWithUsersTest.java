@@ -60,7 +60,7 @@ class LocksWithUsersTest {
     Path directory;
 
     @Test
-    void shouldLetInWhomEtcdLetsIn() throws Exception {
+    void shouldAuthorizeAsEtcdDoes() throws Exception {
         List<String> ours = run(Programs.ours(), "ours");
         List<String> real = run(Programs.real("etcd"), "real");
 

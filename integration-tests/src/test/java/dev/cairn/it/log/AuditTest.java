@@ -41,7 +41,7 @@ class AuditTest {
     }
 
     @Test
-    void shouldHoldEveryAnsweredCallAfterAKill() throws Exception {
+    void shouldContainEveryAcknowledgedCallAfterAKill() throws Exception {
         Path file = directory.resolve("audit.log");
         try (ServerProcess server = ServerProcess.start(
                 Programs.ours(),

@@ -61,7 +61,7 @@ class StartLineDuelTest {
                 "--auto-compaction-mode=revision --auto-compaction-retention=1000 --quota-backend-bytes=100000000 "
                         + "--corrupt-check-time=1h --max-learners=2 --host-whitelist=localhost,127.0.0.1 --initial-cluster-token=other"
             })
-    void shouldTellWhatEtcdTells(String flags) {
+    void shouldLogTheSameFieldsAsEtcd(String flags) {
         Map<String, String> real = fields("real", Programs.real("etcd"), flags.split(" "));
         Map<String, String> ours = fields("ours", Programs.ours(), flags.split(" "));
         assertThat(ours.remove("java-version")).isNotNull();

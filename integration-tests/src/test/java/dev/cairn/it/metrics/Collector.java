@@ -28,10 +28,10 @@ final class Collector extends TraceServiceGrpc.TraceServiceImplBase implements A
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private final Server server;
-    private final List<Seen> seen = new CopyOnWriteArrayList<>();
+    private final List<ReceivedSpan> seen = new CopyOnWriteArrayList<>();
 
     /** A span with its resource and scope. */
-    record Seen(Map<String, String> resource, String scope, Span span) {
+    record ReceivedSpan(Map<String, String> resource, String scope, Span span) {
         String trace() {
             return hex(span.getTraceId());
         }
@@ -76,36 +76,37 @@ final class Collector extends TraceServiceGrpc.TraceServiceImplBase implements A
     }
 
     @Override
-    public void export(ExportTraceServiceRequest request, StreamObserver<ExportTraceServiceResponse> answer) {
+    public void export(ExportTraceServiceRequest request, StreamObserver<ExportTraceServiceResponse> response) {
         for (ResourceSpans resource : request.getResourceSpansList()) {
             Map<String, String> about = texts(resource.getResource().getAttributesList());
             for (ScopeSpans scope : resource.getScopeSpansList()) {
                 scope.getSpansList()
-                        .forEach(span ->
-                                seen.add(new Seen(about, scope.getScope().getName(), span)));
+                        .forEach(span -> seen.add(
+                                new ReceivedSpan(about, scope.getScope().getName(), span)));
             }
         }
-        answer.onNext(ExportTraceServiceResponse.getDefaultInstance());
-        answer.onCompleted();
+        response.onNext(ExportTraceServiceResponse.getDefaultInstance());
+        response.onCompleted();
     }
 
     /** Waits for this many spans of a trace; returns them in the order of their start times, outer spans first. */
-    List<Seen> await(String trace, int count) {
+    List<ReceivedSpan> await(String trace, int count) {
         Awaitility.await("spans of " + trace)
                 .atMost(LIMIT)
                 .until(() -> of(trace).size() >= count);
         return of(trace);
     }
 
-    List<Seen> of(String trace) {
+    List<ReceivedSpan> of(String trace) {
         return seen.stream()
                 .filter(each -> each.trace().equals(trace))
-                .sorted(Comparator.comparing((Seen each) -> each.span().getKind() != Span.SpanKind.SPAN_KIND_SERVER)
+                .sorted(Comparator.comparing(
+                                (ReceivedSpan each) -> each.span().getKind() != Span.SpanKind.SPAN_KIND_SERVER)
                         .thenComparing(each -> each.span().getStartTimeUnixNano()))
                 .toList();
     }
 
-    List<Seen> all() {
+    List<ReceivedSpan> all() {
         return List.copyOf(seen);
     }
 

@@ -79,7 +79,7 @@ class MetricNamesTest {
             "promhttp_metric_handler_requests_in_flight");
 
     @Test
-    void shouldShowAndCountWhatEtcdDoesAlone(@TempDir Path directory) {
+    void shouldExportEtcdsMetricsAsASingleMember(@TempDir Path directory) {
         // Goal: names, types, labels, buckets and most counts are the same as in etcd. Method: the same calls to both
         // servers, then one scrape of each.
         try (ServerProcess real =
@@ -110,7 +110,7 @@ class MetricNamesTest {
     }
 
     @Test
-    void shouldShowWhatEtcdDoesInCompany(@TempDir Path directory) {
+    void shouldExportEtcdsMetricsInACluster(@TempDir Path directory) {
         Scrape expected = underLoad(directory.resolve("real"), Programs.real("etcd"));
         Scrape actual = underLoad(directory.resolve("ours"), Programs.ours());
         compareFamilies(expected, actual, Differences.MISSING_WITH_SNAPSHOTS);

@@ -84,12 +84,12 @@ final class Prometheus implements AutoCloseable {
 
     /** The current result of a query: values by labels. */
     Map<String, String> query(String query) {
-        JsonObject answer = get("/api/v1/query?query=" + URLEncoder.encode(query, UTF_8));
-        if (!answer.get("status").getAsString().equals("success")) {
-            throw new AssertionError(query + ": " + answer);
+        JsonObject response = get("/api/v1/query?query=" + URLEncoder.encode(query, UTF_8));
+        if (!response.get("status").getAsString().equals("success")) {
+            throw new AssertionError(query + ": " + response);
         }
         Map<String, String> values = new TreeMap<>();
-        for (JsonElement each : answer.getAsJsonObject("data").getAsJsonArray("result")) {
+        for (JsonElement each : response.getAsJsonObject("data").getAsJsonArray("result")) {
             JsonObject series = each.getAsJsonObject();
             values.put(
                     series.getAsJsonObject("metric").toString(),

@@ -180,8 +180,8 @@ class TracingTest {
             makeCalls(Programs.ours(), directory.resolve("ours"), ours);
             SoftAssertions all = new SoftAssertions();
             calls().forEach((trace, call) -> {
-                List<Collector.Seen> expected = real.await(trace, call.spans());
-                List<Collector.Seen> actual = ours.await(trace, call.spans());
+                List<Collector.ReceivedSpan> expected = real.await(trace, call.spans());
+                List<Collector.ReceivedSpan> actual = ours.await(trace, call.spans());
                 all.assertThat(texts(actual)).isEqualTo(texts(expected));
                 all.assertThat(shape(actual)).isEqualTo(shape(expected));
             });
@@ -197,7 +197,7 @@ class TracingTest {
 
     @Test
     @MostlyWaits
-    void shouldTraceEveryCallWhenAskedToTheGatewaysToo(@TempDir Path directory) {
+    void shouldTraceGatewayCallsAtFullSampling(@TempDir Path directory) {
         try (Collector real = new Collector();
                 Collector ours = new Collector()) {
             List<String> expected = gatewaySpans(Programs.real("etcd"), directory.resolve("real"), real);
@@ -219,7 +219,7 @@ class TracingTest {
                     .atMost(Duration.ofSeconds(30))
                     .until(() -> collector.all().stream()
                             .anyMatch(each -> each.span().getName().equals("etcdserverpb.KV/Put")));
-            Collector.Seen put = collector.all().stream()
+            Collector.ReceivedSpan put = collector.all().stream()
                     .filter(each -> each.span().getName().equals("etcdserverpb.KV/Put"))
                     .findFirst()
                     .orElseThrow();
@@ -228,7 +228,7 @@ class TracingTest {
     }
 
     @Test
-    void shouldServeAsEverWithoutACollector(@TempDir Path directory) {
+    void shouldNotSlowDownWithoutACollector(@TempDir Path directory) {
         // Goal: an unavailable collector slows down no calls. Method: far more spans than the queue can hold, and each
         // call must finish in its usual time.
         String address;
@@ -312,14 +312,14 @@ class TracingTest {
         return ClientInterceptors.intercept(channel, attach);
     }
 
-    private static List<String> texts(List<Collector.Seen> spans) {
+    private static List<String> texts(List<Collector.ReceivedSpan> spans) {
         return spans.stream()
                 .map(each -> each.text().replaceAll("server.port=\\d+", "server.port=*"))
                 .toList();
     }
 
     /** The structure of the spans: for each one the index of its parent, or "client". */
-    private static List<String> shape(List<Collector.Seen> spans) {
+    private static List<String> shape(List<Collector.ReceivedSpan> spans) {
         List<ByteString> ids =
                 spans.stream().map(each -> each.span().getSpanId()).toList();
         return spans.stream()

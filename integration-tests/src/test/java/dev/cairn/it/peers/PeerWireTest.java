@@ -126,9 +126,9 @@ class PeerWireTest {
             arguments.add(option);
         }
         arguments.add("--write-out=json");
-        String answer = run(etcd, arguments.toArray(String[]::new));
-        JsonObject added =
-                JsonParser.parseString(answer.substring(answer.indexOf('{'))).getAsJsonObject();
+        String response = run(etcd, arguments.toArray(String[]::new));
+        JsonObject added = JsonParser.parseString(response.substring(response.indexOf('{')))
+                .getAsJsonObject();
         JsonObject header = added.getAsJsonObject("header");
         long cluster = header.get("cluster_id").getAsBigInteger().longValue();
         long real = header.get("member_id").getAsBigInteger().longValue();

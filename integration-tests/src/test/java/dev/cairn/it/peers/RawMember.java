@@ -102,7 +102,7 @@ final class RawMember implements RaftHost, AutoCloseable {
                         }
                         channel.pipeline()
                                 .addLast(new HttpServerCodec(), ready.newHandler())
-                                .addLast(new HttpObjectAggregator(1 << 16), new Pages());
+                                .addLast(new HttpObjectAggregator(1 << 16), new HttpHandler());
                     }
                 })
                 .bind("127.0.0.1", 0)
@@ -378,7 +378,7 @@ final class RawMember implements RaftHost, AutoCloseable {
     }
 
     /** The only page that a leader requests: the version. */
-    private static final class Pages extends SimpleChannelInboundHandler<FullHttpRequest> {
+    private static final class HttpHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
             boolean known = request.uri().equals("/version");

@@ -72,7 +72,7 @@ class CommandLinesTest {
                 "grpc-proxy start --listen-addr foo",
                 "grpc-proxy start --listen-addr 192.0.2.1:2",
             })
-    void shouldEndAsEtcdDoes(String line) {
+    void shouldExitAsEtcdDoes(String line) {
         Command.Result real = run(Programs.real("etcd"), line);
         Command.Result ours = run(Programs.ours(), line);
 

@@ -47,7 +47,7 @@ class GatewayTest {
     }
 
     @Test
-    void shouldCarryCallsAndWatches() {
+    void shouldForwardCallsAndWatches() {
         try (ProxyProcess gateway = gateway("--endpoints=http://" + server.target())) {
             Command watch = Command.start(java.util.List.of(
                     Programs.real("etcdctl").toString(), "--endpoints=" + gateway.target(), "watch", "a", "--rev=1"));
@@ -88,7 +88,7 @@ class GatewayTest {
     }
 
     @Test
-    void shouldCloseConnectionsThatHaveNowhereToGo() throws IOException {
+    void shouldCloseConnectionsWithoutABackend() throws IOException {
         try (ProxyProcess gateway = gateway("--endpoints=127.0.0.1:" + Ports.next());
                 Socket client = new Socket(
                         "127.0.0.1", Integer.parseInt(gateway.target().split(":")[1]))) {
@@ -98,7 +98,7 @@ class GatewayTest {
     }
 
     @Test
-    void shouldCarryEveryByteToASlowReader() throws Exception {
+    void shouldForwardEveryByteToASlowReader() throws Exception {
         byte[] sent = new byte[16 << 20];
         new Random(7).nextBytes(sent);
         try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());

@@ -210,13 +210,13 @@ class GrpcProxyCallsTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "--namespace=some/where/", "--experimental-serializable-ordering"})
     void shouldAnswerAsEtcdsProxyDoes(String flag) throws InterruptedException {
-        List<String> real = answers(Programs.real("etcd"), "real", flag);
-        List<String> ours = answers(Programs.ours(), "ours", flag);
+        List<String> real = responses(Programs.real("etcd"), "real", flag);
+        List<String> ours = responses(Programs.ours(), "ours", flag);
 
         assertThat(ours).isEqualTo(real);
     }
 
-    private List<String> answers(Path proxyProgram, String name, String flag) throws InterruptedException {
+    private List<String> responses(Path proxyProgram, String name, String flag) throws InterruptedException {
         Path home = directory.resolve(name);
         try (ServerProcess server = ServerProcess.start(Programs.real("etcd"), home)) {
             int port = Ports.next();
@@ -247,21 +247,21 @@ class GrpcProxyCallsTest {
     private static String call(ManagedChannel channel, Step step) {
         MethodDescriptor<Message, Message> method = (MethodDescriptor<Message, Message>) step.method();
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS);
-        CompletableFuture<Message> answer = new CompletableFuture<>();
+        CompletableFuture<Message> response = new CompletableFuture<>();
         StreamObserver<Message> observer = new StreamObserver<>() {
             @Override
             public void onNext(Message message) {
-                answer.complete(message);
+                response.complete(message);
             }
 
             @Override
             public void onError(Throwable error) {
-                answer.completeExceptionally(error);
+                response.completeExceptionally(error);
             }
 
             @Override
             public void onCompleted() {
-                answer.completeExceptionally(
+                response.completeExceptionally(
                         Status.UNKNOWN.withDescription("no answer").asRuntimeException());
             }
         };
@@ -274,7 +274,7 @@ class GrpcProxyCallsTest {
                 ClientCalls.asyncBidiStreamingCall(channel.newCall(method, options), observer)
                         .onNext(step.request());
             }
-            return shown(answer.join());
+            return shown(response.join());
         } catch (CompletionException e) {
             return "error: " + Status.fromThrowable(e).getDescription();
         }

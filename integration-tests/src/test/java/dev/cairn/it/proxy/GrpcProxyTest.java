@@ -108,7 +108,7 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldAnswerFromMemoryUntilAWriteGoesThrough() {
+    void shouldServeFromTheCacheUntilAWriteInvalidatesIt() {
         ProxyProcess proxy = proxy();
         KVGrpc.KVBlockingStub through = KVGrpc.newBlockingStub(connect(proxy.target()));
         KVGrpc.KVBlockingStub past = KVGrpc.newBlockingStub(connect(server.target()));
@@ -163,7 +163,7 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldJoinWatchersFromThePastToTheOthersWhenTheyHaveCaughtUp() throws InterruptedException {
+    void shouldCoalesceWatchersThatHaveCaughtUp() throws InterruptedException {
         ProxyProcess proxy = proxy();
         ManagedChannel channel = connect(proxy.target());
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
@@ -194,7 +194,7 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldGoOnWatchingOverARestartOfTheServer() throws InterruptedException {
+    void shouldResumeWatchesAfterARestartOfTheServer() throws InterruptedException {
         ProxyProcess proxy = proxy();
         ManagedChannel channel = connect(proxy.target());
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
@@ -215,7 +215,7 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldTellASlowClientEverythingInTheEnd() throws InterruptedException {
+    void shouldDeliverEveryEventToASlowClient() throws InterruptedException {
         int revisions = 3_000;
         ByteString value = ByteString.copyFrom(new byte[20_000]);
         ProxyProcess proxy = proxy();
@@ -251,7 +251,7 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldReachTheMembersPastOneThatIsAway() {
+    void shouldSkipAnUnreachableEndpoint() {
         int nobody = Ports.next();
         ProxyProcess proxy = proxy("--endpoints=127.0.0.1:" + nobody);
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(connect(proxy.target()));
@@ -335,7 +335,7 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldShowMembersWhoCalls() {
+    void shouldForwardTheCallersCredentials() {
         ProxyProcess proxy = proxy();
         for (String line : List.of(
                 "user add root:root",
@@ -384,7 +384,7 @@ class GrpcProxyTest {
 
     @Test
     @MostlyWaits
-    void shouldTellItsHealth() throws Exception {
+    void shouldReportItsHealth() throws Exception {
         int metricsPort = Ports.next();
         ProxyProcess proxy = proxy("--metrics-addr=http://127.0.0.1:" + metricsPort, "--enable-pprof", "--debug");
         for (String target : List.of(proxy.target(), "127.0.0.1:" + metricsPort)) {

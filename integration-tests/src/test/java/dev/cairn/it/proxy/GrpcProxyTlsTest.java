@@ -48,7 +48,7 @@ class GrpcProxyTlsTest {
 
     @Test
     @MostlyWaits
-    void shouldSpeakTlsOnBothSides() throws Exception {
+    void shouldUseTlsOnBothSides() throws Exception {
         try (ServerProcess server = secured();
                 ProxyProcess proxy = ProxyProcess.start(
                         Programs.ours(),
@@ -81,7 +81,7 @@ class GrpcProxyTlsTest {
     }
 
     @Test
-    void shouldMakeACertificateForItself() throws Exception {
+    void shouldGenerateACertificateWithAutoTls() throws Exception {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("plain"));
                 ProxyProcess proxy = ProxyProcess.start(
                         Programs.ours(),

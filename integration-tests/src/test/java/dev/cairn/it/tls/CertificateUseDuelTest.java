@@ -95,7 +95,7 @@ class CertificateUseDuelTest {
     }
 
     @Test
-    void shouldTakeTheCertificatesThatEtcdTakes() throws Exception {
+    void shouldAcceptTheCertificatesThatEtcdAccepts() throws Exception {
         Files.writeString(directory.resolve("ca"), authority.pem());
         for (Authority issuer : issuers.values()) {
             Files.writeString(directory.resolve("ca"), issuer.pem(), java.nio.file.StandardOpenOption.APPEND);

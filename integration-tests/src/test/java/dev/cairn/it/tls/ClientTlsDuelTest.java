@@ -114,7 +114,7 @@ class ClientTlsDuelTest {
     }
 
     @Test
-    void shouldSpeakTheSameVersionsAndSuites() throws Exception {
+    void shouldNegotiateTheSameVersionsAndSuites() throws Exception {
         Authority.write(
                 authority.issue("RSA", Authority.Use.SERVER, "server", "localhost", "127.0.0.1"),
                 file("cert"),
@@ -156,7 +156,7 @@ class ClientTlsDuelTest {
     }
 
     @Test
-    void shouldAgreeOnTheProtocolBehindTls() {
+    void shouldNegotiateTheSameApplicationProtocol() {
         try (TlsDuel duel = TlsDuel.secure(directory, pair())) {
             assertThat(duel.same("h2", server -> TlsDuel.protocol(server, "-alpn", "h2")))
                     .contains("ALPN protocol: h2");
@@ -197,7 +197,7 @@ class ClientTlsDuelTest {
 
     @Test
     @MostlyWaits
-    void shouldTakeTheSameClients() throws Exception {
+    void shouldAcceptTheSameClientCertificates() throws Exception {
         Map<String, Authority.Issued> clients = new LinkedHashMap<>();
         clients.put("good", authority.issue("EC", Authority.Use.CLIENT, "alice", "a.test"));
         clients.put("good RSA", authority.issue("RSA", Authority.Use.CLIENT, "alice", "a.test"));
@@ -260,7 +260,7 @@ class ClientTlsDuelTest {
     }
 
     @Test
-    void shouldMakeItsOwnCertificate() {
+    void shouldGenerateACertificateWithAutoTls() {
         try (TlsDuel duel = TlsDuel.secure(directory, "--auto-tls")) {
             assertThat(duel.same("openssl", server -> TlsDuel.handshake(server)))
                     .contains("O = etcd");
@@ -293,7 +293,7 @@ class ClientTlsDuelTest {
     }
 
     @Test
-    void shouldNameMistakesAndEndAsEtcd() throws Exception {
+    void shouldReportInvalidSettingsAndExitAsEtcdDoes() throws Exception {
         Authority.write(
                 authority.issue("RSA", Authority.Use.SERVER, "other", "localhost"), file("rsa.crt"), file("rsa.key"));
         Authority.write(
@@ -331,44 +331,50 @@ class ClientTlsDuelTest {
                                 file("der.crt").toString()),
                         TlsDuel.LIMIT)
                 .success();
-        List<Mistake> mistakes = List.of(
-                new Mistake("cert", "missing.crt", "no such file", "--cert-file=@missing.crt", "--key-file=@key"),
-                new Mistake("key", "missing.key", "no such file", "--cert-file=@cert", "--key-file=@missing.key"),
-                new Mistake("directory", "", "cannot be read", "--cert-file=@", "--key-file=@key"),
-                new Mistake("wrong key", "rsa.key", "does not match", "--cert-file=@cert", "--key-file=@rsa.key"),
-                new Mistake("key for cert", "key", "no PEM-encoded certificate", "--cert-file=@key", "--key-file=@key"),
-                new Mistake(
+        List<InvalidSettings> mistakes = List.of(
+                new InvalidSettings(
+                        "cert", "missing.crt", "no such file", "--cert-file=@missing.crt", "--key-file=@key"),
+                new InvalidSettings(
+                        "key", "missing.key", "no such file", "--cert-file=@cert", "--key-file=@missing.key"),
+                new InvalidSettings("directory", "", "cannot be read", "--cert-file=@", "--key-file=@key"),
+                new InvalidSettings(
+                        "wrong key", "rsa.key", "does not match", "--cert-file=@cert", "--key-file=@rsa.key"),
+                new InvalidSettings(
+                        "key for cert", "key", "no PEM-encoded certificate", "--cert-file=@key", "--key-file=@key"),
+                new InvalidSettings(
                         "cert for key", "cert", "no PEM-encoded private key", "--cert-file=@cert", "--key-file=@cert"),
-                new Mistake("DER", "der.crt", "PEM", "--cert-file=@der.crt", "--key-file=@key"),
-                new Mistake("torn", "torn.crt", "PEM", "--cert-file=@torn.crt", "--key-file=@key"),
-                new Mistake("garbled", "garbled.crt", "malformed", "--cert-file=@garbled.crt", "--key-file=@key"),
-                new Mistake(
+                new InvalidSettings("DER", "der.crt", "PEM", "--cert-file=@der.crt", "--key-file=@key"),
+                new InvalidSettings("torn", "torn.crt", "PEM", "--cert-file=@torn.crt", "--key-file=@key"),
+                new InvalidSettings(
+                        "garbled", "garbled.crt", "malformed", "--cert-file=@garbled.crt", "--key-file=@key"),
+                new InvalidSettings(
                         "empty cert", "empty", "no PEM-encoded certificate", "--cert-file=@empty", "--key-file=@key"),
-                new Mistake(
+                new InvalidSettings(
                         "encrypted", "encrypted.key", "encrypted", "--cert-file=@cert", "--key-file=@encrypted.key"),
-                new Mistake(
+                new InvalidSettings(
                         "no CA",
                         "missing.ca",
                         "no such file",
                         "--cert-file=@cert",
                         "--key-file=@key",
                         "--trusted-ca-file=@missing.ca"),
-                new Mistake(
+                new InvalidSettings(
                         "garbled CA",
                         "garbled.crt",
                         "malformed",
                         "--cert-file=@cert",
                         "--key-file=@key",
                         "--trusted-ca-file=@garbled.crt"),
-                new Mistake("half a pair", "", "KeyFile and CertFile must both be present", "--cert-file=@cert"),
-                new Mistake(
+                new InvalidSettings(
+                        "half a pair", "", "KeyFile and CertFile must both be present", "--cert-file=@cert"),
+                new InvalidSettings(
                         "suite",
                         "",
                         "unexpected TLS cipher suite",
                         "--cert-file=@cert",
                         "--key-file=@key",
                         "--cipher-suites=X"),
-                new Mistake(
+                new InvalidSettings(
                         "version",
                         "",
                         "min version",
@@ -376,7 +382,7 @@ class ClientTlsDuelTest {
                         "--key-file=@key",
                         "--tls-min-version=TLS1.3",
                         "--tls-max-version=TLS1.2"),
-                new Mistake(
+                new InvalidSettings(
                         "suites with 1.3",
                         "",
                         "",
@@ -384,8 +390,8 @@ class ClientTlsDuelTest {
                         "--key-file=@key",
                         "--tls-min-version=TLS1.3",
                         "--cipher-suites=TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"),
-                new Mistake("nothing", "", "must be provided"),
-                new Mistake(
+                new InvalidSettings("nothing", "", "must be provided"),
+                new InvalidSettings(
                         "peer pair",
                         "rsa.key",
                         "does not match",
@@ -396,7 +402,7 @@ class ClientTlsDuelTest {
                         "--initial-cluster=default=PEER",
                         "--peer-cert-file=@cert",
                         "--peer-key-file=@rsa.key"),
-                new Mistake(
+                new InvalidSettings(
                         "peer names",
                         "",
                         "mutually exclusive",
@@ -407,7 +413,7 @@ class ClientTlsDuelTest {
                         "--peer-cert-allowed-cn=a",
                         "--peer-cert-allowed-hostname=b"));
         List<String> wrong = new ArrayList<>();
-        for (Mistake mistake : mistakes) {
+        for (InvalidSettings mistake : mistakes) {
             Integer byEtcd = mistake.exit(Programs.real("etcd"), directory, wrong, false);
             Integer byUs = mistake.exit(Programs.ours(), directory, wrong, true);
             if (byEtcd == null || !byEtcd.equals(byUs)) {
@@ -434,8 +440,8 @@ class ClientTlsDuelTest {
      * @param file that our message must contain
      * @param reason that our message must contain
      */
-    private record Mistake(String what, String file, String reason, List<String> flags) {
-        Mistake(String what, String file, String reason, String... flags) {
+    private record InvalidSettings(String what, String file, String reason, List<String> flags) {
+        InvalidSettings(String what, String file, String reason, String... flags) {
             this(what, file, reason, List.of(flags));
         }
 

@@ -109,7 +109,7 @@ class EtcdctlFlagsTest {
             "--endpoints=TARGET --cacert=@ca --cert=@other.crt --key=@other.key --user=root:pw get k");
 
     @Test
-    void shouldMeanTheSameWithEveryGlobalFlag() throws GeneralSecurityException, IOException {
+    void shouldBehaveAsEtcdWithEveryGlobalFlag() throws GeneralSecurityException, IOException {
         Authority authority = new Authority();
         authority.write(file("ca"));
         new Authority("others").write(file("other"));

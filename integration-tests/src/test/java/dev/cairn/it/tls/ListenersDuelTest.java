@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("oracle")
 @Timeout(600)
 class ListenersDuelTest {
-    private static final List<String> PAGES =
+    private static final List<String> PATHS =
             List.of("/version", "/health", "/livez", "/metrics", "/v3/kv/range", "/debug/vars", "/members", "/");
 
     @TempDir
@@ -95,7 +95,7 @@ class ListenersDuelTest {
                                 + ",unix://" + socket(server, "u") + ",unixs://" + socket(server, "s"),
                         "--listen-metrics-urls=http://127.0.0.1:" + port(server, "metrics") + ",https://127.0.0.1:"
                                 + port(server, "secure metrics")))) {
-            for (String page : PAGES) {
+            for (String page : PATHS) {
                 duel.same("https " + page, server -> curl(page, TlsDuel.url(server)));
                 duel.same("http " + page, server -> curl(page, "http://127.0.0.1:" + port(server, "plain")));
                 duel.same("https six " + page, server -> curl(page, "https://" + six + ":" + port(server, "six")));
@@ -147,14 +147,14 @@ class ListenersDuelTest {
 
     @Test
     @MostlyWaits
-    void shouldSeparateHttpWhereToldTo() {
+    void shouldServeHttpOnSeparateListeners() {
         try (TlsDuel duel = TlsDuel.start(
                 directory,
                 server -> flags(
                         server,
                         "--listen-client-http-urls=https://127.0.0.1:" + port(server, "pages") + ",http://127.0.0.1:"
                                 + port(server, "plain pages") + ",unix://" + socket(server, "h")))) {
-            for (String page : PAGES) {
+            for (String page : PATHS) {
                 duel.same("gRPC alone " + page, server -> curl(page, "--http1.1", TlsDuel.url(server)));
                 duel.same("pages " + page, server -> curl(page, "https://127.0.0.1:" + port(server, "pages")));
                 duel.same(

@@ -62,7 +62,7 @@ class ReloadUnderLoadTest {
     }
 
     @Test
-    void shouldExchangeEverythingWithoutOneFailure() throws Exception {
+    void shouldReloadAllFilesWithoutAFailedCall() throws Exception {
         Authority current = new Authority("a0");
         Authority.Issued server = current.issue("EC", Authority.Use.SERVER, "server", "127.0.0.1");
         Authority.Issued client = current.issue("EC", Authority.Use.CLIENT, "client");
@@ -194,9 +194,9 @@ class ReloadUnderLoadTest {
                     .write(("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: "
                                     + BODY.length() + "\r\n\r\n" + BODY)
                             .getBytes(StandardCharsets.US_ASCII));
-            String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            if (!answer.startsWith("HTTP/1.1 200 ") || !answer.contains("\"revision\"")) {
-                return new IOException("answered " + answer);
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            if (!response.startsWith("HTTP/1.1 200 ") || !response.contains("\"revision\"")) {
+                return new IOException("answered " + response);
             }
             if (context == identity) {
                 shown.set(socket.getSession().getPeerCertificates()[0]);

@@ -88,7 +88,7 @@ class SlowLorisTest {
 
     @Test
     @MostlyWaits
-    void shouldLetGoOfHandshakesThatDoNotGoOn() throws Exception {
+    void shouldCloseStalledHandshakes() throws Exception {
         Authority authority = new Authority();
         Authority.write(
                 authority.issue("EC", Authority.Use.SERVER, "server", "127.0.0.1"),

@@ -64,10 +64,10 @@ class PeerPortTest {
         Map<Integer, String> ours;
         Map<Integer, String> theirs;
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("ours"))) {
-            ours = answers(server, questions);
+            ours = responses(server, questions);
         }
         try (ServerProcess server = ServerProcess.start(Programs.real("etcd"), directory.resolve("real"))) {
-            theirs = answers(server, questions);
+            theirs = responses(server, questions);
         }
         List<String> differences = new ArrayList<>();
         for (int i = 0; i < questions.size(); i++) {
@@ -159,7 +159,7 @@ class PeerPortTest {
         return all;
     }
 
-    private Map<Integer, String> answers(ServerProcess server, List<Question> questions) throws Exception {
+    private Map<Integer, String> responses(ServerProcess server, List<Question> questions) throws Exception {
         try (Client client = new Client(server)) {
             for (int i = 1; i <= 7; i++) {
                 client.put("key" + i % 3, "value" + i, 0);
@@ -177,17 +177,17 @@ class PeerPortTest {
                 .get("id")
                 .getAsString();
         String clusterId = members.headers().firstValue("X-Etcd-Cluster-Id").orElseThrow();
-        Map<Integer, String> answers = new LinkedHashMap<>();
+        Map<Integer, String> responses = new LinkedHashMap<>();
         for (int i = 0; i < questions.size(); i++) {
             String shown = show(send(server, questions.get(i), memberId, clusterId));
-            answers.put(
+            responses.put(
                     i,
                     shown.replace(clusterId, "$CLUSTER")
                             .replace(memberId, "$MEMBER")
                             .replace(server.peerUrl(), "$PEER")
                             .replace(server.clientUrl(), "$CLIENT"));
         }
-        return answers;
+        return responses;
     }
 
     private HttpResponse<byte[]> send(ServerProcess server, Question question, String memberId, String clusterId)
@@ -206,21 +206,21 @@ class PeerPortTest {
         return http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
     }
 
-    private static String show(HttpResponse<byte[]> answer) throws Exception {
-        StringBuilder shown = new StringBuilder().append(answer.statusCode()).append('\n');
+    private static String show(HttpResponse<byte[]> response) throws Exception {
+        StringBuilder shown = new StringBuilder().append(response.statusCode()).append('\n');
         for (String header :
                 List.of("Content-Type", "X-Etcd-Cluster-Id", "Allow", "X-Content-Type-Options", "Location")) {
-            answer.headers()
+            response.headers()
                     .allValues(header)
                     .forEach(value ->
                             shown.append(header).append(": ").append(value).append('\n'));
         }
-        String type = answer.headers().firstValue("Content-Type").orElse("");
-        String text = new String(answer.body(), java.nio.charset.StandardCharsets.UTF_8);
+        String type = response.headers().firstValue("Content-Type").orElse("");
+        String text = new String(response.body(), java.nio.charset.StandardCharsets.UTF_8);
         if (type.equals("application/protobuf")) {
-            return shown.append(message(answer.body())).toString();
+            return shown.append(message(response.body())).toString();
         }
-        if (answer.statusCode() == 200 && (type.equals("application/json") || text.startsWith("{"))) {
+        if (response.statusCode() == 200 && (type.equals("application/json") || text.startsWith("{"))) {
             JsonElement json = JsonParser.parseString(text);
             if (json.isJsonObject() && json.getAsJsonObject().has("Now")) {
                 json.getAsJsonObject().addProperty("Now", "$NOW");

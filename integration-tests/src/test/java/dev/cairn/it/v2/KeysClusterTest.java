@@ -71,12 +71,12 @@ class KeysClusterTest {
         }
     }
 
-    private static JsonObject node(V2Client.Answer answer) {
-        return JsonParser.parseString(answer.body()).getAsJsonObject().getAsJsonObject("node");
+    private static JsonObject node(V2Client.Response response) {
+        return JsonParser.parseString(response.body()).getAsJsonObject().getAsJsonObject("node");
     }
 
     @Test
-    void shouldCountExactlyHoweverManyCompareAndSwap() throws Exception {
+    void shouldLoseNoUpdateUnderConcurrentCompareAndSwap() throws Exception {
         assertThat(client(group, 0).put("/counter", "value=0").status()).isEqualTo(201);
         byMany((client, number) -> {
             for (int done = 0; done < ROUNDS; ) {
@@ -90,9 +90,9 @@ class KeysClusterTest {
                 String condition = done % 2 == 0
                         ? "prevValue=" + value
                         : "prevIndex=" + now.get("modifiedIndex").getAsLong();
-                V2Client.Answer answer = client.put("/counter?" + condition, "value=" + (value + 1));
-                assertThat(answer.status()).as(answer.body()).isIn(200, 412);
-                done += answer.status() == 200 ? 1 : 0;
+                V2Client.Response response = client.put("/counter?" + condition, "value=" + (value + 1));
+                assertThat(response.status()).as(response.body()).isIn(200, 412);
+                done += response.status() == 200 ? 1 : 0;
             }
         });
         assertThat(node(client(group, 0).get("/counter?quorum=true"))
@@ -102,13 +102,13 @@ class KeysClusterTest {
     }
 
     @Test
-    void shouldGiveEveryoneAnotherNameInOrder() throws Exception {
+    void shouldCreateUniqueInOrderKeys() throws Exception {
         byMany((client, number) -> {
             long last = 0;
             for (int i = 0; i < ROUNDS / 2; i++) {
-                V2Client.Answer answer = client.send("POST", "/queue", "value=" + number);
-                assertThat(answer.status()).as(answer.body()).isEqualTo(201);
-                String key = node(answer).get("key").getAsString();
+                V2Client.Response response = client.send("POST", "/queue", "value=" + number);
+                assertThat(response.status()).as(response.body()).isEqualTo(201);
+                String key = node(response).get("key").getAsString();
                 long name = Long.parseLong(key.substring("/queue/".length()));
                 assertThat(name).isGreaterThan(last);
                 last = name;
@@ -133,9 +133,9 @@ class KeysClusterTest {
             byMany((client, number) -> {
                 // Some clients create a file, some a directory.
                 boolean tree = number % 2 == 0;
-                V2Client.Answer answer =
+                V2Client.Response response =
                         client.put(path + (tree ? "/in" + number : "") + "?prevExist=false", "value=1");
-                if (answer.status() == 201) {
+                if (response.status() == 201) {
                     (tree ? trees : files).add(number);
                 }
             });
@@ -146,13 +146,13 @@ class KeysClusterTest {
     }
 
     @Test
-    void shouldTellAWaitThatBeganBeforeTheLeaderDied(@TempDir Path directory) throws Exception {
+    void shouldCompleteAWaitAfterTheLeaderIsKilled(@TempDir Path directory) throws Exception {
         try (Group own = three(directory)) {
             own.ctlUntilDone(0, "put", "ready", "1");
             int leader = own.awaitLeader();
             int waiting = (leader + 1) % 3;
             int writing = (leader + 2) % 3;
-            V2Client.Answer first = client(own, waiting).put("/watched/a", "value=1");
+            V2Client.Response first = client(own, waiting).put("/watched/a", "value=1");
             V2Client.Wait next = client(own, waiting).await("/watched?wait=true&recursive=true");
             V2Client.Wait past =
                     client(own, waiting).await("/watched?wait=true&recursive=true&waitIndex=" + (first.index() + 1));

@@ -94,8 +94,8 @@ class KeysDuelTest {
     }
 
     private void compare(Requests.Request request, long seed) {
-        V2Client.Answer their = theirs.send(request.method(), request.theirs(), request.theirForm());
-        V2Client.Answer our = ours.send(request.method(), request.ours(), request.ourForm());
+        V2Client.Response their = theirs.send(request.method(), request.theirs(), request.theirForm());
+        V2Client.Response our = ours.send(request.method(), request.ours(), request.ourForm());
         String context = request + "\n" + their + "\n" + our + "\n" + Seed.replay(seed);
         assertThat(our.status()).as(context).isEqualTo(their.status());
         assertThat(our.headers().keySet()).as(context).isEqualTo(their.headers().keySet());
@@ -165,7 +165,7 @@ class KeysDuelTest {
 
     @Test
     @MostlyWaits
-    void shouldTellOfTheEndOfNodesAsEtcdDoes() throws Exception {
+    void shouldSendExpiryEventsAsEtcdDoes() throws Exception {
         for (V2Client client : List.of(theirs, ours)) {
             client.put("/dir/in/file", "value=1");
             client.put("/file", "value=x&ttl=2");

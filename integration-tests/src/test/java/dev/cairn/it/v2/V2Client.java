@@ -22,7 +22,7 @@ final class V2Client {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     /** @param headers the headers that v2 sets, by lower-case name */
-    record Answer(int status, TreeMap<String, String> headers, String body) {
+    record Response(int status, TreeMap<String, String> headers, String body) {
         long index() {
             return Long.parseLong(headers.getOrDefault("x-etcd-index", "0"));
         }
@@ -52,7 +52,7 @@ final class V2Client {
      * @param target the part after {@code /v2/keys}, with its query, escaped
      * @param form the body, escaped; empty for none
      */
-    Answer send(String method, String target, String form) {
+    Response send(String method, String target, String form) {
         try {
             HttpResponse<String> response =
                     HTTP.send(request(method, target, form), HttpResponse.BodyHandlers.ofString(UTF_8));
@@ -62,7 +62,7 @@ final class V2Client {
                     headers.put(name, String.join(",", values));
                 }
             });
-            return new Answer(response.statusCode(), headers, response.body());
+            return new Response(response.statusCode(), headers, response.body());
         } catch (IOException e) {
             throw new UncheckedIOException(method + " " + target, e);
         } catch (InterruptedException e) {
@@ -71,11 +71,11 @@ final class V2Client {
         }
     }
 
-    Answer get(String target) {
+    Response get(String target) {
         return send("GET", target, "");
     }
 
-    Answer put(String target, String form) {
+    Response put(String target, String form) {
         return send("PUT", target, form);
     }
 

@@ -49,7 +49,7 @@ class AdminDifferentialTest {
     }
 
     @Test
-    void shouldKnowTheSamePathsAndMethods() {
+    void shouldServeTheSamePathsAndMethods() {
         List<Exchange> exchanges = new ArrayList<>();
         for (String path : List.of(
                 "/v2/members",

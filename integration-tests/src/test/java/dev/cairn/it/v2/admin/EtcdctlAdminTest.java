@@ -20,7 +20,7 @@ class EtcdctlAdminTest {
     Path directory;
 
     @Test
-    void shouldPrintTheSameOfUsersRolesAndMembers() {
+    void shouldPrintTheSameForUsersRolesAndMembers() {
         CtlSession session = CtlSession.of(
                 "member list",
                 "cluster-health",

@@ -45,7 +45,7 @@ class EtcdctlKeysTest {
     }
 
     @Test
-    void shouldPrintTheSameOfKeysAndDirectories() {
+    void shouldPrintTheSameForKeysAndDirectories() {
         CtlSession session = CtlSession.of(
                 "ls",
                 "get /none",
@@ -98,7 +98,7 @@ class EtcdctlKeysTest {
     }
 
     @Test
-    void shouldSeeTheSameChanges() {
+    void shouldPrintTheSameWatchEvents() {
         try (ServerProcess real = startReal();
                 ServerProcess ours = startOurs()) {
             assertThat(watched(ours)).containsExactlyElementsOf(watched(real));
@@ -140,7 +140,7 @@ class EtcdctlKeysTest {
     }
 
     @Test
-    void shouldKeepWhatRolesKeepInEtcd() {
+    void shouldEnforceRolesAsEtcdDoes() {
         CtlSession session = CtlSession.of(
                 "set /dev/a 1",
                 "set /ops/a 1",
@@ -180,7 +180,7 @@ class EtcdctlKeysTest {
     }
 
     @Test
-    void shouldKnowTheClusterIsWell() {
+    void shouldReportAHealthyCluster() {
         try (ServerProcess real = startReal();
                 ServerProcess ours = startOurs()) {
             CtlSession.of("set /k v", "cluster-health", "member list").compare(real, ours, UnaryOperator.identity());

@@ -53,14 +53,14 @@ record Exchange(String method, String path, String body, String contentType, Str
 
     /** The response of a server with one member. */
     Reply askOf(ServerProcess server) {
-        HttpResponse<String> answer = send(server);
-        Map<String, List<String>> headers = new TreeMap<>(answer.headers().map());
+        HttpResponse<String> response = send(server);
+        Map<String, List<String>> headers = new TreeMap<>(response.headers().map());
         headers.keySet().removeIf(name -> name.equalsIgnoreCase("date") || name.equalsIgnoreCase("content-length"));
         headers.computeIfPresent("x-etcd-cluster-id", (name, values) -> List.of("CLUSTER"));
         return new Reply(
-                answer.statusCode(),
+                response.statusCode(),
                 headers,
-                normal(server, answer.body())
+                normal(server, response.body())
                         // etcd distinguishes lists that have never been written from empty ones; this comparison does
                         // not.
                         .replace(":null", ":[]"));

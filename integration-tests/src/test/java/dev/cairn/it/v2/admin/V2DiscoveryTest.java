@@ -127,7 +127,7 @@ class V2DiscoveryTest {
         "true, true, discovery/one",
         "true, false, _etcd/registry/one",
     })
-    void shouldFoundACluster(boolean ourService, boolean ourFounders, String layout) {
+    void shouldBootstrapACluster(boolean ourService, boolean ourFounders, String layout) {
         ServerProcess service = service(ourService);
         String url = token(service, layout, "3");
         Path program = ourFounders ? Programs.ours() : Etcd34Programs.etcd();

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("client")
 @Timeout(180)
 @SuppressWarnings("NullAway.Init") // The fields are set before each test.
-class LockPromisesTest {
+class LockGuaranteesTest {
     private static final int MANY = 1000;
 
     @TempDir
@@ -57,7 +57,7 @@ class LockPromisesTest {
 
     /** In etcd, such a call fails if the compaction occurs within a tenth of a second after a watch has started. */
     @Test
-    void shouldOutliveCompaction() throws Exception {
+    void shouldKeepWaitingAcrossCompactions() throws Exception {
         LockResponse held = get(client.lock("l", client.grant(1)));
         try (Session.Observation observation = client.observe("e")) {
             ListenableFuture<LockResponse> waiting = client.lock("l", client.grant(2));
@@ -82,7 +82,7 @@ class LockPromisesTest {
 
     /** etcd tells such a candidate that it is the leader. */
     @Test
-    void shouldNotElectWhoseSessionHasEnded() throws Exception {
+    void shouldNotElectACandidateWhoseSessionHasEnded() throws Exception {
         CampaignResponse first = get(client.campaign("e", client.grant(1), "one"));
         ListenableFuture<CampaignResponse> second = client.campaign("e", client.grant(2), "two");
         client.awaitKeys("e/", 2);
@@ -93,7 +93,7 @@ class LockPromisesTest {
 
     /** etcd tells such a caller that it holds the lock, if the lease ID has been reused in the meantime. */
     @Test
-    void shouldNotTakeAnotherKeyForItsOwn() throws Exception {
+    void shouldNotGrantTheLockThroughAReusedLeaseId() throws Exception {
         LockResponse held = get(client.lock("l", client.grant(1)));
         ListenableFuture<LockResponse> stale = client.lock("l", client.grant(2));
         client.awaitKeys("l/", 2);
@@ -141,7 +141,7 @@ class LockPromisesTest {
 
     /** The server created the lease for this call, so only the server can release the place in the queue. */
     @Test
-    void shouldTakeAwayWhoDiesWithoutALeaseOfItsOwn() throws Exception {
+    void shouldDequeueADisconnectedCallerWithoutALease() throws Exception {
         LockResponse held = get(client.lock("l", client.grant(1)));
         try (Session dying = new Session(server)) {
             ListenableFuture<LockResponse> waiting = dying.lock("l", 0);

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("client")
 @Timeout(180)
-class SpaceTest {
+class BackendQuotaTest {
     private static final long QUOTA = 16 << 20;
     private static final int LEASE = 77;
     private static final String NO_SPACE = "RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded";

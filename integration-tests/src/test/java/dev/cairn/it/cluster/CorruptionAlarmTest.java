@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("cluster")
 @Timeout(180)
-class DamageTest {
+class CorruptionAlarmTest {
     private static final int DAMAGED = 2;
 
     @TempDir

@@ -54,13 +54,13 @@ import org.junit.jupiter.api.io.TempDir;
  * write. A single call must be complete. Of concurrent calls, some may be rejected, but not all.
  */
 @Timeout(600)
-class LargeAnswersTest {
+class LargeResponsesTest {
     private static final String HEAP = "-Xmx100m";
     private static final int VALUES = 60;
     private static final int VALUE_BYTES = 1_000_000;
     private static final long DATA_BYTES = (long) VALUES * VALUE_BYTES;
     private static final int AT_A_TIME = 6;
-    private static final long ANSWER_LIMIT_SECONDS = 10;
+    private static final long CALL_LIMIT_SECONDS = 10;
     private static final long REJECTED = -1;
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
     private static final ByteString OTHER = ByteString.copyFromUtf8("other");
@@ -97,12 +97,12 @@ class LargeAnswersTest {
 
     private static Call grpc(ServerProcess server, MethodDescriptor<?, ?> method, MessageLite request, long enough) {
         return () -> {
-            CountedCall answer = CountedCall.of(server.clientPort(), method, request, enough);
-            if (answer.status() == Status.Code.OK) {
-                return answer.bytes();
+            CountedCall response = CountedCall.of(server.clientPort(), method, request, enough);
+            if (response.status() == Status.Code.OK) {
+                return response.bytes();
             }
-            assertThat(answer.status()).as(answer.text()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-            assertThat(answer.text()).contains("a quarter of the heap");
+            assertThat(response.status()).as(response.text()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(response.text()).contains("a quarter of the heap");
             return REJECTED;
         };
     }
@@ -123,8 +123,8 @@ class LargeAnswersTest {
                 return REJECTED;
             }
             // Fails if a chunked body ends before its last chunk.
-            try (InputStream answer = connection.getInputStream()) {
-                return count(answer);
+            try (InputStream response = connection.getInputStream()) {
+                return count(response);
             }
         };
     }
@@ -226,26 +226,26 @@ class LargeAnswersTest {
     /** Makes this many concurrent calls, and small calls from another client until all have ended. */
     private static List<Long> lengths(ExecutorService callers, ManagedChannel other, Call call, int times)
             throws Exception {
-        List<Future<Long>> answers = new ArrayList<>();
+        List<Future<Long>> responses = new ArrayList<>();
         for (int i = 0; i < times; i++) {
-            answers.add(callers.submit(call::make));
+            responses.add(callers.submit(call::make));
         }
         do {
             KVGrpc.KVBlockingStub kv =
-                    KVGrpc.newBlockingStub(other).withDeadlineAfter(ANSWER_LIMIT_SECONDS, TimeUnit.SECONDS);
+                    KVGrpc.newBlockingStub(other).withDeadlineAfter(CALL_LIMIT_SECONDS, TimeUnit.SECONDS);
             kv.put(PutRequest.newBuilder().setKey(OTHER).setValue(OTHER).build());
             assertThat(kv.range(RangeRequest.newBuilder().setKey(OTHER).build()).getCount())
                     .isEqualTo(1);
-        } while (!answers.stream().allMatch(Future::isDone));
+        } while (!responses.stream().allMatch(Future::isDone));
         List<Long> lengths = new ArrayList<>();
-        for (Future<Long> answer : answers) {
-            lengths.add(answer.get());
+        for (Future<Long> response : responses) {
+            lengths.add(response.get());
         }
         return lengths;
     }
 
     @Test
-    void shouldOutliveEveryAnswer() throws Exception {
+    void shouldCompleteOrRejectEveryLargeResponse() throws Exception {
         ExecutorService callers = Executors.newFixedThreadPool(AT_A_TIME);
         try (ServerProcess server =
                 ServerProcess.prepare(Programs.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", HEAP))) {
@@ -299,7 +299,7 @@ class LargeAnswersTest {
     }
 
     @Test
-    void shouldOutliveListsOfManyLeases() throws Exception {
+    void shouldSurviveListsOfManyLeases() throws Exception {
         int leases = 200_000;
         ExecutorService callers = Executors.newFixedThreadPool(AT_A_TIME);
         try (ServerProcess server =

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("oracle")
 @Timeout(120)
-class PeerPagesTest {
+class RaftEndpointsTest {
     /** Headers that are significant for peers. */
     private static final List<String> HEADERS = List.of(
             "allow", "connection", "content-type", "x-content-type-options", "x-etcd-cluster-id", "x-server-version");
@@ -48,7 +48,7 @@ class PeerPagesTest {
     private record Call(String method, String path, String bodyHex, Map<String, String> headers) {}
 
     /** The comparable part of a response. */
-    private record Answer(int status, String body, Map<String, String> headers) {}
+    private record Response(int status, String body, Map<String, String> headers) {}
 
     @Test
     void shouldAnswerAsARealMember() throws Exception {
@@ -67,8 +67,8 @@ class PeerPagesTest {
             String local = Long.toHexString(member);
             SoftAssertions all = new SoftAssertions();
             for (Call call : calls(local)) {
-                Answer expected = send(client, etcd.peerUrl(), call, local, Long.toHexString(cluster));
-                Answer actual = send(client, raw.url(), call, local, Long.toHexString(cluster));
+                Response expected = send(client, etcd.peerUrl(), call, local, Long.toHexString(cluster));
+                Response actual = send(client, raw.url(), call, local, Long.toHexString(cluster));
                 all.assertThat(actual).as(call.toString()).isEqualTo(expected);
             }
             all.assertAll();
@@ -120,7 +120,7 @@ class PeerPagesTest {
         return calls;
     }
 
-    private static Answer send(HttpClient client, String url, Call call, String local, String cluster)
+    private static Response send(HttpClient client, String url, Call call, String local, String cluster)
             throws Exception {
         Map<String, String> headers = new TreeMap<>(Map.of(
                 "X-Server-From", "5",
@@ -144,7 +144,7 @@ class PeerPagesTest {
         try {
             response = client.send(request.build(), BodyHandlers.ofString());
         } catch (IOException e) {
-            return new Answer(0, "the connection was lost", Map.of());
+            return new Response(0, "the connection was lost", Map.of());
         }
         Map<String, String> seen = new TreeMap<>();
         response.headers().map().forEach((name, values) -> {
@@ -152,7 +152,7 @@ class PeerPagesTest {
                 seen.put(name.toLowerCase(Locale.ROOT), String.join(",", values));
             }
         });
-        return new Answer(response.statusCode(), response.body(), seen);
+        return new Response(response.statusCode(), response.body(), seen);
     }
 
     private static String varint(long value) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("cluster")
 @Timeout(300)
-class MembershipOfGroupsTest {
+class MembershipChangeTest {
     @TempDir
     Path directory;
 
@@ -53,7 +53,7 @@ class MembershipOfGroupsTest {
 
     @Test
     @MostlyWaits
-    void shouldPromoteALearnerWhoeverIsAsked() {
+    void shouldPromoteALearnerThroughAFollower() {
         try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
             group.ctlUntilDone(0, "put", "k", "v");
             int learner = group.prepare(Group.ours());
@@ -87,7 +87,7 @@ class MembershipOfGroupsTest {
 
     @Test
     @MostlyWaits
-    void shouldTellAMemberWithoutItsDataTheWayBack() {
+    void shouldExplainHowToRejoinAfterDataLoss() {
         try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
             group.ctlUntilDone(0, "put", "k", "v");
             String id = group.id(2);
@@ -105,7 +105,7 @@ class MembershipOfGroupsTest {
     }
 
     @Test
-    void shouldNotLetAnUnknownMemberIn() {
+    void shouldRejectAnUnknownMember() {
         try (Group group = Group.found(directory, Group.ours())) {
             int stranger = group.prepare(Group.ours());
             group.member(stranger).withFlags(group.flags(stranger, "existing"));
@@ -119,7 +119,7 @@ class MembershipOfGroupsTest {
     /** A member of ours joins a cluster of etcd, and the reverse. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldJoinAClusterOfTheOtherMake(boolean oursFounds) {
+    void shouldJoinAClusterOfTheOtherImplementation(boolean oursFounds) {
         Path founder = oursFounds ? Group.ours() : Group.real();
         Path joiner = oursFounds ? Group.real() : Group.ours();
         try (Group group = Group.found(directory, founder)) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** How members resolve names of hosts and services, compared with etcd, with a DNS server for this test. */
 @Tag("cluster")
 @Timeout(600)
-class NamesTest {
+class NameResolutionTest {
     private static final Pattern ERROR =
             Pattern.compile("\"msg\":\"discovery failed\".*?\"error\":\"((?:[^\"\\\\]|\\\\.)*)\"");
 
@@ -29,7 +29,7 @@ class NamesTest {
     Path directory;
 
     @Test
-    void shouldFoundOneClusterOfBothMakesByTheRecordsOfADomain() throws IOException {
+    void shouldBootstrapAMixedClusterFromSrvRecords() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
                 Group group = Group.found(directory)) {
             for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
@@ -129,7 +129,7 @@ class NamesTest {
     }
 
     @Test
-    void shouldTellAsEtcdDoesWhoseUrlsDoNotMatch() throws IOException {
+    void shouldReportMismatchedUrlsAsEtcdDoes() throws IOException {
         try (Group group = Group.found(directory, Group.real())) {
             assertThat(group.ctl(0, "member", "add", "m1", "--peer-urls=http://127.0.0.1:2")
                             .exit())

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Access to the v2 keys: with authentication enabled, and with v2 disabled. */
 @Tag("cluster")
 @Timeout(120)
-class KeysServedTest {
+class KeysAccessTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
@@ -78,7 +78,7 @@ class KeysServedTest {
     }
 
     @Test
-    void shouldNotBeThereWhenItIsTurnedOff() {
+    void shouldNotServeKeysWhenV2IsDisabled() {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory, "--enable-v2=false")) {
             assertThat(new V2Client(server.clientUrl()).get("/a").status()).isEqualTo(404);
         }

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("oracle")
 @Timeout(180)
-class OddNamesTest {
+class UnusualHostNamesTest {
     private static final Duration LIMIT = Duration.ofSeconds(150);
 
     /** The first address of the third name is unreachable. */

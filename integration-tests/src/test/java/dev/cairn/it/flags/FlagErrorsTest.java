@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("oracle")
 @Timeout(120)
-class FlagMistakesTest {
+class FlagErrorsTest {
     private static final Path TABLE =
             Programs.repository().resolve("server/config/src/test/resources/dev/cairn/server/config/flag-values.tsv");
 
@@ -160,7 +160,7 @@ class FlagMistakesTest {
     /** Errors that are found after the command line has been parsed: when the server starts or opens the log. */
     @ParameterizedTest
     @MethodSource("laterMistakes")
-    void shouldEndAsEtcdDoesWhenTheStartFails(List<String> arguments) throws IOException {
+    void shouldExitAsEtcdDoesWhenTheStartFails(List<String> arguments) throws IOException {
         List<String> all = new ArrayList<>(List.of(
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0",

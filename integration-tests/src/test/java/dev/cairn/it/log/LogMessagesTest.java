@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("cluster")
 @Timeout(180)
-class OperatorLinesTest {
+class LogMessagesTest {
     private static final Pattern LINE =
             Pattern.compile("\\{\"level\":\"([a-z]+)\".*?\"msg\":\"((?:[^\"\\\\]|\\\\.)*)\"");
     private static final Pattern IDS = Pattern.compile("\\b[0-9a-f]{14,16}\\b");
@@ -101,7 +101,7 @@ class OperatorLinesTest {
     Path directory;
 
     @Test
-    void shouldTellEveryEventAsEtcdDoes() {
+    void shouldLogEveryEventAsEtcdDoes() {
         List<String> flags = List.of(
                 "--snapshot-count=20",
                 "--quota-backend-bytes=" + (4 << 20),

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The operational URLs of the client port and of a metrics port. */
 @Tag("oracle")
 @Timeout(300)
-class UrlsTest {
-    private static final String[] PAGES = {
+class OperationalEndpointsTest {
+    private static final String[] PATHS = {
         "/health",
         "/health?serializable=true",
         "/health?exclude=NOSPACE&exclude=CORRUPT",
@@ -69,9 +69,9 @@ class UrlsTest {
     }
 
     @Test
-    void shouldShowThePagesAsEtcdDoes() throws Exception {
+    void shouldServeTheEndpointsAsEtcdDoes() throws Exception {
         try (HttpDuel duel = new HttpDuel(directory)) {
-            for (String page : PAGES) {
+            for (String page : PATHS) {
                 for (String method : new String[] {"GET", "HEAD", "POST", "OPTIONS", "DELETE"}) {
                     duel.request(method, page, "");
                 }
@@ -127,7 +127,7 @@ class UrlsTest {
     }
 
     @Test
-    void shouldTellOneOfSeveralAlarms() throws Exception {
+    void shouldReportOneOfSeveralAlarms() throws Exception {
         try (HttpDuel duel = new HttpDuel(directory)) {
             for (String alarm : new String[] {"NOSPACE", "CORRUPT"}) {
                 duel.call(
@@ -186,7 +186,7 @@ class UrlsTest {
     }
 
     @Test
-    void shouldShowWhatHappensInside() throws Exception {
+    void shouldServeTheDebugEndpoints() throws Exception {
         try (HttpDuel duel = new HttpDuel(directory, "--enable-pprof")) {
             for (String page : new String[] {
                 "",
