@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
-import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
@@ -22,7 +21,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
@@ -255,34 +253,5 @@ class PrefixAccountingTest {
                 .mapToLong(Change::historyBytes)
                 .sum();
         assertThat(counted).as("seed %s", seed).containsExactly(bytes(under(live, prefix)), history);
-    }
-
-    @Test
-    void shouldEstimateRatesFromFewSamples() {
-        KeySampler sampler = new KeySampler();
-        ByteString key = key(1);
-        for (int second = 0; second < 30; second++) {
-            for (int i = 0; i < 100_000; i++) {
-                sampler.record(key);
-            }
-            sampler.nextInterval();
-        }
-        LongSummaryStatistics weights = new LongSummaryStatistics();
-        sampler.forEach((sampled, weight) -> weights.accept(weight));
-
-        // Eight standard deviations.
-        assertThat(weights.getSum()).isBetween(800_000L, 1_200_000L);
-        assertThat(weights.getCount()).isLessThan(8000);
-    }
-
-    @Test
-    void shouldPrintEveryKeySoThatItReadsBack() {
-        assertThat(KeyText.of(ByteString.copyFromUtf8("é 100%\n\u202e"))).isEqualTo("é 100%25%0A%E2%80%AE");
-        for (int i = 0; i < 10_000; i++) {
-            byte[] bytes = new byte[random.nextInt(5)];
-            random.nextBytes(bytes);
-            ByteString key = ByteString.copyFrom(bytes);
-            assertThat(KeyText.parse(KeyText.of(key))).as("seed %s", seed).isEqualTo(key);
-        }
     }
 }

@@ -7,6 +7,7 @@ import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.mvcc.testing.Documents;
@@ -50,17 +51,18 @@ class MvccStoreCrashTest {
     @Test
     void shouldRecoverTheStateAtTheAppliedIndex() throws Exception {
         long before = 0;
+        StoreOptions inMemory = StoreOptions.of(new MemoryBackend.Disk());
         for (int round = 0; round < ROUNDS; round++) {
             killChild(round);
             try (MvccStore store = open(directory.resolve("killed"));
-                    MvccStore expected = open(directory.resolve("expected" + round))) {
+                    MvccStore expected = MvccStore.open(inMemory)) {
                 long index = store.appliedState().index();
                 assertThat(index).as("progress in round %d", round).isGreaterThan(before);
-                before = index;
                 StoreCheck.check(store.state.backend());
-                for (long i = 1; i <= index; i++) {
+                for (long i = before + 1; i <= index; i++) {
                     apply(expected, i);
                 }
+                before = index;
                 assertThat(store.currentRevision()).isEqualTo(expected.currentRevision());
                 assertThat(store.compactedRevision()).isEqualTo(expected.compactedRevision());
                 assertThat(store.keys()).isEqualTo(expected.keys());

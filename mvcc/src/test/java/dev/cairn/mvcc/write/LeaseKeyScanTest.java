@@ -26,6 +26,7 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -175,11 +176,12 @@ class LeaseKeyScanTest {
                     .isEqualTo(StoreInternals.leaseScan(store).isFinished());
             assertThat(leases.attached.keySet()).isEqualTo(expected.keySet());
             for (ByteString key : keys) {
+                boolean scanned = StoreInternals.leaseScan(store).isPast(key);
                 for (Map.Entry<Long, Set<ByteString>> lease : expected.entrySet()) {
                     boolean attached = leases.of(lease.getKey()).contains(key);
                     boolean wanted = lease.getValue().contains(key);
                     // Keys that the scan has not reached may be missing, but no key may be attached to a wrong lease.
-                    if (StoreInternals.leaseScan(store).isPast(key) ? attached != wanted : attached && !wanted) {
+                    if (scanned ? attached != wanted : attached && !wanted) {
                         throw new AssertionError(
                                 key + " on lease " + lease.getKey() + ": " + attached + ", expected " + wanted);
                     }
@@ -197,7 +199,7 @@ class LeaseKeyScanTest {
         }
 
         private void grant(long lease) {
-            expected.put(lease, new TreeSet<>(KeyRange.KEY_ORDER));
+            expected.put(lease, new HashSet<>());
             leases.grant(lease);
         }
 
@@ -359,7 +361,7 @@ class LeaseKeyScanTest {
         }
 
         void grant(long lease) {
-            attached.put(lease, new TreeSet<>(KeyRange.KEY_ORDER));
+            attached.put(lease, new HashSet<>());
             granted.add(lease);
         }
 
