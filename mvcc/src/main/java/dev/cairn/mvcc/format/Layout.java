@@ -82,8 +82,8 @@ public final class Layout {
     public static final byte[] STORE_UNFINISHED = {'u', 'n', 'f', 'i', 'n', 'i', 's', 'h', 'e', 'd'};
 
     /**
-     * The main revision up to which {@code idx} and {@code hist} are complete, see {@code BufferedIndex}. Absent if they
-     * are complete altogether.
+     * The main revision up to which {@code idx} and {@code hist} are complete, see {@code BufferedIndex}. Absent if
+     * they are complete altogether.
      */
     public static final byte[] STORE_INDEXED = {'i', 'n', 'd', 'e', 'x', 'e', 'd'};
 

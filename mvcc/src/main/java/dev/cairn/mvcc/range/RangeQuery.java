@@ -45,8 +45,8 @@ public final class RangeQuery {
     }
 
     /**
-     * Evaluates the range at the main revision and keeps all of the result in memory. {@code headerRevision} is the revision in
-     * the response header.
+     * Evaluates the range at the main revision and keeps all of the result in memory. {@code headerRevision} is the
+     * revision in the response header.
      */
     public RangeResult evaluate(ReadView view, long main, long headerRevision) throws KvException {
         return evaluate(view, main, headerRevision, ResponseRetention.KEEP_ALL);

@@ -4,8 +4,8 @@ import dev.cairn.mvcc.KvException;
 
 /**
  * Reads a long range in pieces at one revision, for responses that wait for the network between pieces. Between two
- * calls, no resource of the store is held, except by the {@linkplain RangeResult#rest deferred part} of a piece until
- * that is closed. If the revision is compacted in the meantime, the next call fails with COMPACTED.
+ * calls, no resource of the store is held, except by the {@linkplain RangeResult#deferred deferred part} of a piece
+ * until that is closed. If the revision is compacted in the meantime, the next call fails with COMPACTED.
  *
  * <p>Confined to one thread at a time.
  */

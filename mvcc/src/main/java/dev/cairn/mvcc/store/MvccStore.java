@@ -266,8 +266,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     /**
      * As {@link #range(RangeRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory. The
-     * remaining key-values are only measured, and their values are read later, through {@link RangeResult#rest}. Close
-     * the result.
+     * remaining key-values are only measured, and their values are read later, through {@link RangeResult#deferred}.
+     * Close the result.
      *
      * @throws KvException also RESPONSE_TOO_LARGE
      */

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * resident. They stay in the kernel's page cache, and mapping one of them again takes less than a microsecond.
  *
  * <p>Linux only. On other systems, and if the map cannot be found, nothing is unmapped. Thread-safe. However, a
- * {@link ReadTracker} may only be used while its transaction keeps the environment open, because the address range may be
- * reused afterwards.
+ * {@link ReadTracker} may only be used while its transaction keeps the environment open, because the address range may
+ * be reused afterwards.
  */
 final class MappedPages {
     private static final Logger LOG = LoggerFactory.getLogger(MappedPages.class);
