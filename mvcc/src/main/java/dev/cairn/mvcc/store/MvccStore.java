@@ -227,7 +227,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     }
 
     /** Size figures of the backend, for metrics. Thread-safe. */
-    public BackendStats storage() {
+    public BackendStats backendStats() {
         return state.backend().stats();
     }
 

@@ -52,7 +52,9 @@ public final class StateMachine {
         store = state.store();
         alarms = new Alarms(store, meter);
         quota = new BackendQuota(
-                config.quotaBackendBytes(), store::sizeInUse, store.storage().mapBytes());
+                config.quotaBackendBytes(),
+                store::sizeInUse,
+                store.backendStats().mapBytes());
         QuotaNotice.write(quota, config.quotaIsDefault());
         admission = new StoreAdmission(
                 quota, others.leases().memory(), alarms, replication.proposals(), replication.memberId());

@@ -71,7 +71,8 @@ public final class MemberMeter
         metrics.mvcc.slowWatcherTotal.setSupplier(watches::slowWatchers);
         metrics.mvcc.pendingEventsTotal.setSupplier(watches::eventsPending);
         metrics.mvcc.eventsTotal.setSupplier(watches::eventsSent);
-        metrics.mvcc.dbOpenReadTransactions.setSupplier(() -> store.storage().readers());
+        metrics.mvcc.dbOpenReadTransactions.setSupplier(
+                () -> store.backendStats().readers());
     }
 
     private void setFeatures(ServerConfig config) {

@@ -52,11 +52,11 @@ public final class QueueMetrics {
         metrics.queueBytes.with("store-overlay").setSupplier(store::overlayBytes);
         metrics.queueBytesMax.with("store-overlay").set(store.overlayBytesMax());
         metrics.compressionSavedBytes.setSupplier(store::savedBytes);
-        metrics.lmdbPageSizeBytes.setSupplier(() -> store.storage().pageBytes());
-        metrics.lmdbPages.setSupplier(() -> store.storage().pages());
-        metrics.lmdbPagesFree.setSupplier(() -> store.storage().pagesFree());
-        metrics.lmdbMapSizeBytes.setSupplier(() -> store.storage().mapBytes());
-        metrics.lmdbReaders.setSupplier(() -> store.storage().readers());
-        metrics.lmdbReadersMax.setSupplier(() -> store.storage().readersMax());
+        metrics.lmdbPageSizeBytes.setSupplier(() -> store.backendStats().pageBytes());
+        metrics.lmdbPages.setSupplier(() -> store.backendStats().pages());
+        metrics.lmdbPagesFree.setSupplier(() -> store.backendStats().pagesFree());
+        metrics.lmdbMapSizeBytes.setSupplier(() -> store.backendStats().mapBytes());
+        metrics.lmdbReaders.setSupplier(() -> store.backendStats().readers());
+        metrics.lmdbReadersMax.setSupplier(() -> store.backendStats().readersMax());
     }
 }
