@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -126,6 +127,8 @@ class DatabaseImportTest {
 
     /** Measures the import with {@code -Dcairn.import.keys=4000000}. */
     @Test
+    @Tag("long")
+    @Tag("scale")
     @EnabledIfSystemProperty(named = "cairn.import.keys", matches = "\\d+")
     void shouldMeasureTheImport() throws Exception {
         int keys = Integer.getInteger("cairn.import.keys");
