@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.charset.StandardCharsets;
@@ -109,7 +108,6 @@ class DiscoveryTest {
     }
 
     @Test
-    @MostlyWaits
     void shouldWaitForTheService() {
         try (ServerProcess service = ServerProcess.prepare(Group.ours(), directory.resolve("service"))
                         .reserve();

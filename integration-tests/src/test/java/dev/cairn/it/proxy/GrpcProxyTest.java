@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
@@ -363,7 +362,6 @@ class GrpcProxyTest {
     }
 
     @Test
-    @MostlyWaits
     void shouldFindOtherProxies() {
         ProxyProcess one = proxy("--resolver-prefix=___grpc_proxy", "--resolver-ttl=3");
         ProxyProcess two = proxy("--resolver-prefix=___grpc_proxy", "--resolver-ttl=3");
@@ -383,7 +381,6 @@ class GrpcProxyTest {
     }
 
     @Test
-    @MostlyWaits
     void shouldReportItsHealth() throws Exception {
         int metricsPort = Ports.next();
         ProxyProcess proxy = proxy("--metrics-addr=http://127.0.0.1:" + metricsPort, "--enable-pprof", "--debug");

@@ -2,7 +2,6 @@ package dev.cairn.it.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -11,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,7 +47,6 @@ class GrpcProxyTlsTest {
     }
 
     @Test
-    @MostlyWaits
     void shouldUseTlsOnBothSides() throws Exception {
         try (ServerProcess server = secured();
                 ProxyProcess proxy = ProxyProcess.start(
@@ -98,7 +97,6 @@ class GrpcProxyTlsTest {
     }
 
     @Test
-    @MostlyWaits
     void shouldNotTrustMembersOfAnotherAuthority() throws Exception {
         try (ServerProcess server = secured();
                 ProxyProcess distrusting = ProxyProcess.start(
@@ -130,16 +128,19 @@ class GrpcProxyTlsTest {
         Authority authority = new Authority();
         Authority.write(authority.issue("root"), file("named.pem"), file("named.key"));
         for (Path program : List.of(Programs.real("etcd"), Programs.ours())) {
-            Command.Result result = Command.run(
-                    List.of(
-                            program.toString(),
-                            "grpc-proxy",
-                            "start",
-                            "--listen-addr=127.0.0.1:0",
-                            "--advertise-client-url=",
-                            "--cert=" + file("named.pem"),
-                            "--key=" + file("named.key")),
-                    Duration.ofSeconds(60));
+            Command.Result result = Command.start(
+                            List.of(
+                                    program.toString(),
+                                    "grpc-proxy",
+                                    "start",
+                                    "--listen-addr=127.0.0.1:0",
+                                    "--advertise-client-url=",
+                                    "--cert=" + file("named.pem"),
+                                    "--key=" + file("named.key")),
+                            Map.of("CAIRN_PROFILE", Programs.profile()),
+                            directory)
+                    .input("")
+                    .await(Duration.ofSeconds(60));
             assertThat(result.exit()).isEqualTo(1);
             assertThat(result.err()).contains("cert has non empty Common Name (root): " + file("named.pem") + "\n");
         }

@@ -51,7 +51,7 @@ final class ProxyProcess implements AutoCloseable {
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile());
             builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
-            builder.environment().putIfAbsent("CAIRN_PROFILE", "small");
+            builder.environment().putIfAbsent("CAIRN_PROFILE", Programs.profile());
             ProxyProcess proxy = new ProxyProcess(builder.start(), log, port);
             try {
                 await().atMost(START_LIMIT)
