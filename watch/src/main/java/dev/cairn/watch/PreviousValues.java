@@ -36,7 +36,7 @@ final class PreviousValues {
     ByteString encode(SharedEvent shared) {
         ByteString known = shared.withPrevious();
         if (known != null) {
-            return known;
+            return previous(shared.event()) == null ? shared.encoded() : known;
         }
         ByteString bytes = encodeOnce(shared);
         if (bytes != shared.encoded()) {

@@ -212,6 +212,17 @@ class WatchStreamTest {
     }
 
     @Test
+    void shouldOmitACompactedValueThatAnotherWatcherHasReceived() {
+        create(request -> request.setPrevKv(true));
+        put("a", "1");
+        put("a", "2");
+        assertThat(only(run()).getEvents(1).hasPrevKv()).isTrue();
+        log.compact(3);
+        create(request -> request.setStartRevision(3).setPrevKv(true));
+        assertThat(only(run()).getEvents(0).hasPrevKv()).isFalse();
+    }
+
+    @Test
     void shouldCoalesceBurst() {
         create(request -> request);
         output.setWindow(0);
