@@ -4,6 +4,7 @@ import java.net.Socket;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -19,6 +20,7 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager authorities;
     private final Revocations revoked;
     private final AllowedNames allowed;
+    private final Consumer<X509Certificate[]> onAccepted;
 
     /** Null in a verifier of clients. */
     private final @Nullable Supplier<@Nullable String> serverName;
@@ -27,17 +29,26 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
             X509ExtendedTrustManager authorities,
             Revocations revoked,
             AllowedNames allowed,
+            Consumer<X509Certificate[]> onAccepted,
             @Nullable Supplier<@Nullable String> serverName) {
+        this.onAccepted = onAccepted;
         this.authorities = authorities;
         this.revoked = revoked;
         this.allowed = allowed;
         this.serverName = serverName;
     }
 
-    /** For listeners. The certificates must be issued for clients and not be revoked. */
+    /**
+     * For listeners. The certificates must be issued for clients and not be revoked.
+     *
+     * @param onAccepted receives the chain of each accepted client
+     */
     static CertificateVerifier ofClients(
-            X509ExtendedTrustManager authorities, Revocations revoked, AllowedNames allowed) {
-        return new CertificateVerifier(authorities, revoked, allowed, null);
+            X509ExtendedTrustManager authorities,
+            Revocations revoked,
+            AllowedNames allowed,
+            Consumer<X509Certificate[]> onAccepted) {
+        return new CertificateVerifier(authorities, revoked, allowed, onAccepted, null);
     }
 
     /**
@@ -47,7 +58,7 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
      */
     static CertificateVerifier ofServers(
             X509ExtendedTrustManager authorities, AllowedNames allowed, Supplier<@Nullable String> expectedName) {
-        return new CertificateVerifier(authorities, Revocations.none(), allowed, expectedName);
+        return new CertificateVerifier(authorities, Revocations.none(), allowed, chain -> {}, expectedName);
     }
 
     @Override
@@ -134,6 +145,7 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
             }
         }
         allowed.check(chain[0]);
+        onAccepted.accept(chain);
     }
 
     @Override

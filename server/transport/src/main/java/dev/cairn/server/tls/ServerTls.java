@@ -9,15 +9,19 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,20 +30,51 @@ import org.jspecify.annotations.Nullable;
  * has been replaced yet, the last good ones stay in use. Thread-safe.
  *
  * <p>After any change, earlier sessions cannot be resumed, because they belong to the previous context. So a revoked
- * client must present its certificate again.
+ * client must present its certificate again. The context is also replaced when a certificate that it has accepted
+ * expires, because a resumed session is not verified.
  */
 public final class ServerTls {
+    /** The context for one state of the files. Thread-safe. */
+    private final class Loaded {
+        private final ServerIdentity identity;
+        private final @Nullable X509ExtendedTrustManager authorities;
+        private final Revocations revoked;
+        private Sessions sessions;
+
+        /** @param authorities null if clients need no certificates */
+        Loaded(ServerIdentity identity, @Nullable X509ExtendedTrustManager authorities, Revocations revoked)
+                throws GeneralSecurityException, TlsException {
+            this.identity = identity;
+            this.authorities = authorities;
+            this.revoked = revoked;
+            sessions = newSessions(identity, authorities, revoked);
+        }
+
+        synchronized Sessions sessions() {
+            if (System.currentTimeMillis() > sessions.endMillis().get()) {
+                try {
+                    sessions = newSessions(identity, authorities, revoked);
+                } catch (GeneralSecurityException | TlsException e) {
+                    throw new IllegalStateException("cannot set up TLS again with the same files", e);
+                }
+            }
+            return sessions;
+        }
+    }
+
     /**
-     * Everything that is needed to create engines.
+     * Creates engines that can resume each other's sessions.
      *
      * @param forOddNames contexts by the ALPN protocols of a listener; created at first use
+     * @param endMillis the earliest expiry of the certificates that these engines have accepted
      */
-    private record Loaded(
+    private record Sessions(
             ServerIdentity identity,
             TrustManager[] trust,
             SSLContext context,
             String[] cipherSuites,
-            Map<List<String>, SslContext> forOddNames) {}
+            Map<List<String>, SslContext> forOddNames,
+            AtomicLong endMillis) {}
 
     private final TlsSettings settings;
     private final ReloadedFiles<Loaded> loaded;
@@ -56,7 +91,7 @@ public final class ServerTls {
      * @param protocols the ALPN names of the listener's protocols, the preferred one first
      */
     public SSLEngine engine(List<String> protocols) {
-        Loaded current = loaded.current();
+        Sessions current = loaded.current().sessions();
         SSLEngine engine = current.context().createSSLEngine();
         engine.setUseClientMode(false);
         SSLParameters parameters = engine.getSSLParameters();
@@ -76,13 +111,13 @@ public final class ServerTls {
         if (!OpenSsl.isAvailable()) {
             return engine(protocols);
         }
-        Loaded current = loaded.current();
+        Sessions current = loaded.current().sessions();
         return current.forOddNames()
                 .computeIfAbsent(protocols, spoken -> withoutNames(current, spoken))
                 .newEngine(ByteBufAllocator.DEFAULT);
     }
 
-    private SslContext withoutNames(Loaded current, List<String> protocols) {
+    private SslContext withoutNames(Sessions current, List<String> protocols) {
         SslContextBuilder builder = SslContextBuilder.forServer(current.identity())
                 .sslProvider(SslProvider.OPENSSL)
                 .protocols(settings.protocols())
@@ -126,26 +161,49 @@ public final class ServerTls {
 
     private Loaded load(List<TlsFile> files) throws TlsException {
         ServerIdentity identity = ServerIdentity.of(files.get(0), files.get(1));
-        TrustManager[] trust = {};
+        X509ExtendedTrustManager authorities = null;
+        Revocations revoked = Revocations.none();
         if (settings.clientCertificates()) {
             TlsFile crl = find(files, settings.crl());
-            trust = new TrustManager[] {
-                CertificateVerifier.ofClients(
-                        Authorities.of(find(files, settings.trustedCa())),
-                        crl == null ? Revocations.none() : Revocations.in(crl),
-                        new AllowedNames(settings.hostNames(), settings.commonNames()))
-            };
+            authorities = Authorities.of(find(files, settings.trustedCa()));
+            revoked = crl == null ? revoked : Revocations.in(crl);
         }
         try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(new KeyManager[] {identity}, trust, null);
-            String[] suites = CipherSuites.enabled(
-                    settings.cipherSuites(),
-                    List.of(context.getDefaultSSLParameters().getCipherSuites()),
-                    settings.protocols().contains("TLSv1.3"));
-            return new Loaded(identity, trust, context, suites, new ConcurrentHashMap<>());
+            return new Loaded(identity, authorities, revoked);
         } catch (GeneralSecurityException e) {
             throw new TlsException("failed to set up TLS: " + e.getMessage(), e);
         }
+    }
+
+    private Sessions newSessions(
+            ServerIdentity identity, @Nullable X509ExtendedTrustManager authorities, Revocations revoked)
+            throws GeneralSecurityException, TlsException {
+        AtomicLong endMillis = new AtomicLong(Long.MAX_VALUE);
+        TrustManager[] trust = {};
+        if (authorities != null) {
+            trust = new TrustManager[] {
+                CertificateVerifier.ofClients(
+                        authorities,
+                        revoked,
+                        new AllowedNames(settings.hostNames(), settings.commonNames()),
+                        chain -> endMillis.accumulateAndGet(endMillis(chain), Math::min))
+            };
+        }
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(new KeyManager[] {identity}, trust, null);
+        String[] suites = CipherSuites.enabled(
+                settings.cipherSuites(),
+                List.of(context.getDefaultSSLParameters().getCipherSuites()),
+                settings.protocols().contains("TLSv1.3"));
+        return new Sessions(identity, trust, context, suites, new ConcurrentHashMap<>(), endMillis);
+    }
+
+    /** The first expiry in an accepted chain. An issuer's certificate that has expired already was not needed. */
+    private static long endMillis(X509Certificate[] chain) {
+        long now = System.currentTimeMillis();
+        return Arrays.stream(chain)
+                .mapToLong(certificate -> certificate.getNotAfter().getTime())
+                .filter(end -> end >= now)
+                .reduce(chain[0].getNotAfter().getTime(), Math::min);
     }
 }

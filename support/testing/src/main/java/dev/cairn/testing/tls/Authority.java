@@ -160,6 +160,10 @@ public final class Authority {
         return issue("EC", Use.CLIENT, tomorrow(), subject);
     }
 
+    public Issued client(String commonName, Instant end) {
+        return issue("EC", Use.CLIENT, end, new X500Name("CN=" + commonName));
+    }
+
     public Issued expired(Use use, String commonName, String... alternatives) {
         return issue(
                 "EC", use, Instant.now().minus(Duration.ofHours(1)), new X500Name("CN=" + commonName), alternatives);
