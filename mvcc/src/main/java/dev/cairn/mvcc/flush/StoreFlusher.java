@@ -24,7 +24,7 @@ import dev.cairn.mvcc.overlay.ChangeList;
 import dev.cairn.mvcc.overlay.Overlay;
 import dev.cairn.mvcc.overlay.OverlayGeneration;
 import dev.cairn.mvcc.recovery.PartialEntryCleanup;
-import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.view.CompactionPins;
@@ -318,7 +318,7 @@ public final class StoreFlusher implements Flusher {
      *
      * @return the previous backend; closing it waits for its readers
      */
-    public Backend replace(ChecksummedBackend newer, RecoveredState recovered, CompactionPins pins) {
+    public Backend replace(ChecksummedBackend newer, StoreAtStart recovered, CompactionPins pins) {
         lock.lock();
         try {
             state.checkWritable();

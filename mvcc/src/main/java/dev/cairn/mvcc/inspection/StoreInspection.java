@@ -23,7 +23,7 @@ import dev.cairn.mvcc.format.RevisionReader;
 import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.index.BufferedIndex;
-import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import java.io.IOException;
@@ -101,7 +101,7 @@ public final class StoreInspection {
     }
 
     private Result run() {
-        RecoveredState recovered = RecoveredState.from(backend);
+        StoreAtStart recovered = StoreAtStart.from(backend);
         BufferedIndex.open(backend, INDEX_BYTES_MAX).writeAll();
         long records = 0;
         try (ReadTxn txn = backend.read()) {
@@ -170,7 +170,7 @@ public final class StoreInspection {
     }
 
     /** Checks the newest version of each key, and the number of live keys. */
-    private void checkKeys(ReadTxn txn, RecoveredState recovered) {
+    private void checkKeys(ReadTxn txn, StoreAtStart recovered) {
         KeyTable leases = SmallTables.stored(Table.LEASE);
         long all = txn.entries(Layout.IDX);
         long live = 0;
@@ -258,14 +258,14 @@ public final class StoreInspection {
      * Whether the key may already have dropped this version: a tombstone below the compacted revision, which is removed
      * later.
      */
-    private static boolean isCompactedTombstone(boolean tombstone, Revision at, RecoveredState recovered) {
+    private static boolean isCompactedTombstone(boolean tombstone, Revision at, StoreAtStart recovered) {
         return tombstone && at.main() < recovered.compacted();
     }
 
     /**
      * Checks that every revision is the newest or a superseded version of a key, and that it matches its predecessor.
      */
-    private void checkRevisions(ReadTxn txn, RecoveredState recovered) {
+    private void checkRevisions(ReadTxn txn, StoreAtStart recovered) {
         long all = txn.entries(Layout.REV);
         long checked = 0;
         try (Cursor cursor = txn.cursor(Layout.REV)) {
@@ -325,7 +325,7 @@ public final class StoreInspection {
 
     /** Checks the predecessor of a version. */
     private void checkPrevious(
-            ReadTxn txn, Revision at, Revision id, ByteBuffer record, Revision previous, RecoveredState recovered) {
+            ReadTxn txn, Revision at, Revision id, ByteBuffer record, Revision previous, StoreAtStart recovered) {
         String place = "table rev, revision " + at + " with previous revision " + previous;
         boolean forgotten = isCompactedTombstone(RevisionRecord.isPreviousTombstone(record), previous, recovered);
         ByteBuffer before = txn.get(Layout.REV, Layout.revisionKey(previous));
@@ -415,7 +415,7 @@ public final class StoreInspection {
         }
     }
 
-    private void checkCompaction(RecoveredState recovered) {
+    private void checkCompaction(StoreAtStart recovered) {
         if (recovered.finished() > recovered.scheduled() && recovered.scheduled() >= 0) {
             problem("table meta: finished compaction revision " + recovered.finished()
                     + " is greater than scheduled compaction revision " + recovered.scheduled());

@@ -10,7 +10,7 @@ import dev.cairn.mvcc.compression.CompressedKeyValue;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionRecord;
-import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
@@ -92,7 +92,7 @@ public final class StoreImage implements AutoCloseable {
                             .add(new Pair(key.asReadOnlyByteBuffer(), value.asReadOnlyByteBuffer()));
                 }
             });
-            return new StoreImage(state, pin, buckets, RecoveredState.applied(view.txn()), newest(view.txn()));
+            return new StoreImage(state, pin, buckets, StoreAtStart.applied(view.txn()), newest(view.txn()));
         } catch (RuntimeException e) {
             pin.close();
             throw e;

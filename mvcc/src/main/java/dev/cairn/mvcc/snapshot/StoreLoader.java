@@ -19,7 +19,7 @@ import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionWriter;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.format.Version;
-import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import java.nio.ByteBuffer;
@@ -315,7 +315,7 @@ public final class StoreLoader implements AutoCloseable {
             txn.put(Layout.STORE, Layout.STORE_FORMAT, Layout.longBytes(Layout.FORMAT));
             txn.commit();
         }
-        RecoveredState recovered = RecoveredState.from(backend);
+        StoreAtStart recovered = StoreAtStart.from(backend);
         if (recovered.applied().index() == 0 || recovered.applied().term() == 0) {
             throw new InvalidContentException(
                     "bucket " + Table.META.bucket(),

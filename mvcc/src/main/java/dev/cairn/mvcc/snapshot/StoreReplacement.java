@@ -11,7 +11,7 @@ import dev.cairn.mvcc.format.ChecksummedBackend;
 import dev.cairn.mvcc.format.KeyTable;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.StoreFailure;
-import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.view.SmallTables;
 import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreReplacement implements AutoCloseable {
     private final ChecksummedBackend backend;
-    private final RecoveredState recovered;
+    private final StoreAtStart recovered;
     private boolean taken;
 
-    private StoreReplacement(ChecksummedBackend backend, RecoveredState recovered) {
+    private StoreReplacement(ChecksummedBackend backend, StoreAtStart recovered) {
         this.backend = backend;
         this.recovered = recovered;
     }
@@ -43,7 +43,7 @@ public final class StoreReplacement implements AutoCloseable {
         ChecksummedBackend backend =
                 new ChecksummedBackend(options.backend().open(Layout.TABLES), Layout.TABLES, failure);
         try {
-            return new StoreReplacement(backend, RecoveredState.from(backend));
+            return new StoreReplacement(backend, StoreAtStart.from(backend));
         } catch (RuntimeException e) {
             backend.close();
             throw e;
@@ -59,7 +59,7 @@ public final class StoreReplacement implements AutoCloseable {
         return recovered.current();
     }
 
-    public RecoveredState recovered() {
+    public StoreAtStart recovered() {
         return recovered;
     }
 

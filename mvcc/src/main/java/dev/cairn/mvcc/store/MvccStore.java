@@ -45,7 +45,7 @@ import dev.cairn.mvcc.range.ResponseMemory;
 import dev.cairn.mvcc.range.ResponseRetention;
 import dev.cairn.mvcc.range.ShortReads;
 import dev.cairn.mvcc.range.StreamedRange;
-import dev.cairn.mvcc.recovery.RecoveredState;
+import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.snapshot.EtcdView;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.mvcc.snapshot.StoreImage;
@@ -124,7 +124,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     private EventListener listener = NO_LISTENER;
     private long appliedIndex;
 
-    private MvccStore(RecoveredState recovered, StoreState state, StoreOptions options) {
+    private MvccStore(StoreAtStart recovered, StoreState state, StoreOptions options) {
         this.state = state;
         this.accounting = Accounting.of(state);
         this.meter = options.meter();
@@ -157,7 +157,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         StoreFailure failure = new StoreFailure(options.onFailure());
         Backend backend = new ChecksummedBackend(options.backend().open(Layout.TABLES), Layout.TABLES, failure);
         try {
-            RecoveredState recovered = RecoveredState.from(backend);
+            StoreAtStart recovered = StoreAtStart.from(backend);
             KeyCounts counts = new KeyCounts(sizes);
             BufferedIndex index = BufferedIndex.open(backend, options.indexBytesMax());
             StoreState state = new StoreState(

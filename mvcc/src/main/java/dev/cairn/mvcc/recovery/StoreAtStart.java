@@ -24,7 +24,7 @@ import java.nio.ByteBuffer;
  * @param scheduled the last requested compaction; -1 if there was none
  * @param keys the number of live keys
  */
-public record RecoveredState(AppliedState applied, long current, long finished, long scheduled, long keys) {
+public record StoreAtStart(AppliedState applied, long current, long finished, long scheduled, long keys) {
     /** The revision of a store to which nothing was ever written. */
     private static final long EMPTY_REVISION = 1;
 
@@ -38,7 +38,7 @@ public record RecoveredState(AppliedState applied, long current, long finished, 
      * Reads the state from the backend, after removing the versions of an unfinished long entry. Initializes a new
      * store.
      */
-    public static RecoveredState from(Backend backend) {
+    public static StoreAtStart from(Backend backend) {
         boolean isNew;
         try (ReadTxn txn = backend.read()) {
             ByteBuffer format = txn.get(Layout.STORE, Layout.STORE_FORMAT);
@@ -67,7 +67,7 @@ public record RecoveredState(AppliedState applied, long current, long finished, 
             txn.put(Layout.STORE, Layout.STORE_KEYS, Layout.longBytes(0));
             txn.commit();
         }
-        return new RecoveredState(new AppliedState(0, 0, ByteString.EMPTY), EMPTY_REVISION, NEVER, NEVER, 0);
+        return new StoreAtStart(new AppliedState(0, 0, ByteString.EMPTY), EMPTY_REVISION, NEVER, NEVER, 0);
     }
 
     private static void checkFormat(long format) {
@@ -89,7 +89,7 @@ public record RecoveredState(AppliedState applied, long current, long finished, 
         }
     }
 
-    private static RecoveredState read(ReadTxn txn) {
+    private static StoreAtStart read(ReadTxn txn) {
         long current = EMPTY_REVISION;
         try (Cursor cursor = txn.cursor(Layout.REV)) {
             if (cursor.last()) {
@@ -101,7 +101,7 @@ public record RecoveredState(AppliedState applied, long current, long finished, 
         current = Math.max(current, Math.max(finished, scheduled));
         ByteBuffer keys = txn.get(Layout.STORE, Layout.STORE_KEYS);
         long liveKeys = keys == null ? 0 : keys.getLong(0);
-        return new RecoveredState(applied(txn), current, finished, scheduled, liveKeys);
+        return new StoreAtStart(applied(txn), current, finished, scheduled, liveKeys);
     }
 
     /** The last log entry whose changes are in the backend. */
