@@ -19,10 +19,6 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-config</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
       <artifactId>cairn-raft</artifactId>
     </dependency>
     <dependency>
