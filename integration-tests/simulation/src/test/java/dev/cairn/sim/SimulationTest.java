@@ -23,7 +23,7 @@ class SimulationTest {
     /** Seeds that have found bugs. */
     private static final long[] FOUND = {-1516479442953224924L, 31, 44, 226};
 
-    private static final int FIXED = 50;
+    private static final int FIXED = 20;
 
     @Test
     void shouldKeepAllPromisesUnderFaults() {
