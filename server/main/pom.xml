@@ -19,10 +19,6 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-gotext</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
       <artifactId>cairn-dns</artifactId>
     </dependency>
     <dependency>
@@ -120,18 +116,6 @@
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-v2</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcprov-jdk18on</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java-util</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -7,7 +7,6 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -28,13 +27,8 @@ public final class Etcdutl {
         System.setOut(new PrintStream(out, true, UTF_8));
         System.setErr(new PrintStream(err, true, UTF_8));
         try {
-            // The public entry point would exit the JVM.
-            Method run = Main.class.getDeclaredMethod("run", String[].class);
-            run.setAccessible(true);
-            int exit = (Integer) run.invoke(null, (Object) arguments);
+            int exit = Main.run(arguments);
             return new Command.Result(List.of(arguments), exit, out.toString(UTF_8), err.toString(UTF_8));
-        } catch (ReflectiveOperationException e) {
-            throw new AssertionError("etcdutl " + List.of(arguments), e);
         } finally {
             System.setOut(systemOut);
             System.setErr(systemErr);

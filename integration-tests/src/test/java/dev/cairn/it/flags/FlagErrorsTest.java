@@ -140,8 +140,8 @@ class FlagErrorsTest {
         compare(all, List.of("--nope"), Map.of());
         compare(all, List.of("--name"), Map.of());
         compare(all, List.of("name"), Map.of());
-        compare(all, List.of("--config-file=/nonexistent"), Map.of());
-        compare(all, List.of(), Map.of("ETCD_CONFIG_FILE", "/nonexistent"));
+        compare(all, List.of("--config-file=/no/such/file.yaml"), Map.of());
+        compare(all, List.of(), Map.of("ETCD_CONFIG_FILE", "/no/such/file.yaml"));
         compare(all, List.of("--logger=capnslog"), Map.of());
         compare(all, List.of("--log-outputs=systemd/journal,stdout"), Map.of());
         compare(all, List.of("--log-outputs=b,a", "--enable-log-rotation"), Map.of());

@@ -74,7 +74,8 @@ public final class Main {
         System.exit(run(arguments));
     }
 
-    static int run(String... arguments) {
+    /** Runs a command, and returns its exit status. */
+    public static int run(String... arguments) {
         CommandLine line = new CommandLine(new Main());
         // The last occurrence of an option wins, as in etcd's tool.
         line.setOverwrittenOptionsAllowed(true);
