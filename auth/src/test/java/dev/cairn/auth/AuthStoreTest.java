@@ -297,6 +297,30 @@ class AuthStoreTest {
     }
 
     @Test
+    void shouldNotLoadDeletedUsersAndRoles() throws AuthException {
+        addUser("alice", "x");
+        addUser("bob", "x");
+        addRole("r1");
+        grantRole("bob", "r1");
+        deleteUser("alice");
+        deleteRole("r1");
+
+        store.restore();
+        assertThat(store.snapshot().userNames()).containsExactly("bob");
+        assertThat(store.snapshot().roleNames()).isEmpty();
+        assertThat(store.snapshot().rolesOf("bob")).isEmpty();
+    }
+
+    @Test
+    void shouldSortPermissionsByKey() throws AuthException {
+        addRole("r1");
+        for (String key : List.of("b", "ä", "a")) {
+            grant("r1", Permission.Type.READ, key, "");
+        }
+        assertThat(store.snapshot().permissionsOf("r1")).extracting(this::text).containsExactly("0a", "0b", "0ä");
+    }
+
+    @Test
     void shouldRefuseDamagedTables() {
         tables.put(Table.AUTH_USERS, ByteString.copyFromUtf8("x"), ByteString.copyFrom(new byte[] {10}));
         assertThatThrownBy(store::restore)

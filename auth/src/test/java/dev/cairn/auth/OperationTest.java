@@ -67,4 +67,11 @@ class OperationTest {
         }
         assertThat(Operation.of(InternalRaftRequest.getDefaultInstance())).isNull();
     }
+
+    @Test
+    void shouldCheckOnArrivalOnlyWhatDependsOnTheUserAlone() {
+        assertThat(Operation.DEFRAGMENT.isCheckedOnArrival()).isTrue();
+        assertThat(Operation.RANGE.isCheckedOnArrival()).isFalse();
+        assertThat(Operation.AUTHENTICATE.isCheckedOnArrival()).isFalse();
+    }
 }

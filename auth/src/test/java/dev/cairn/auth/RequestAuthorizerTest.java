@@ -50,10 +50,11 @@ class RequestAuthorizerTest {
     private static final AuthError DENIED = AuthError.PERMISSION_DENIED;
 
     private final Map<Long, List<ByteString>> leases = new TreeMap<>();
+    private boolean attaching;
     private final LeaseKeys leaseKeys = new LeaseKeys() {
         @Override
-        public List<ByteString> attachedKeys(long lease) {
-            return leases.getOrDefault(lease, List.of());
+        public @Nullable List<ByteString> attachedKeys(long lease) {
+            return attaching ? null : leases.getOrDefault(lease, List.of());
         }
 
         @Override
@@ -344,6 +345,15 @@ class RequestAuthorizerTest {
         assertThat(serve("alice", Operation.LEASE_LEASES, all)).isNull();
         leases.clear();
         assertThat(serve("", Operation.LEASE_LEASES, all)).isEqualTo(AuthError.USER_EMPTY);
+    }
+
+    @Test
+    void shouldNotPermitCallsOnALeaseWhoseKeysAreUnknown() {
+        attaching = true;
+        LeaseKeepAliveRequest keepAlive =
+                LeaseKeepAliveRequest.newBuilder().setID(61).build();
+        assertThat(serve("alice", Operation.LEASE_KEEP_ALIVE, keepAlive)).isEqualTo(AuthError.LEASE_KEYS_UNKNOWN);
+        assertThat(serve("root", Operation.LEASE_KEEP_ALIVE, keepAlive)).isNull();
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
+import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -34,79 +35,57 @@ class LessorScaleTest {
     }
 
     /**
-     * Goal: a million leases use little memory, and no operation slows down as their number grows. The figures are
-     * printed.
+     * Goal: a million leases use little memory, stay while they are renewed, and after a promotion expire at a bounded
+     * rate, each once and none early. The clock is virtual, so nothing depends on the machine's speed.
      */
     @Test
-    void shouldHoldMillionLeases() throws LeaseException {
+    void shouldKeepAndExpireAMillionLeases() throws LeaseException {
         RecordingSink sink = new RecordingSink();
         Lessor lessor = new Lessor(new NoTables(), new LessorOptions(2, 0), sink, 0);
         long before = usedBytes();
         lessor.promote(0, 0);
-        long granting = System.nanoTime();
         for (long id = 1; id <= MILLION; id++) {
-            lessor.grant(id, 60 + id % 60, 0);
+            lessor.grant(id, ttlSeconds(id), 0);
         }
-        granting = System.nanoTime() - granting;
-        long bytesPerLease = (usedBytes() - before) / MILLION;
+        assertThat(usedBytes() - before).isLessThan(180L * MILLION);
 
-        long renewing = System.nanoTime();
-        for (long id = 1; id <= MILLION; id++) {
-            lessor.renew(id, SECONDS.toNanos(30));
-        }
-        renewing = System.nanoTime() - renewing;
-
-        // One minute in which every lease is renewed every 20 s, a third of the shortest TTL. The duty files leases
-        // again when their slots are due.
-        long duty = 0;
-        long longest = 0;
-        for (int millis = 30_000; millis < 90_000; millis += 500) {
-            long now = MILLISECONDS.toNanos(millis);
-            for (long id = 1L + millis / 500 % 40; id <= MILLION; id += 40) {
-                lessor.renew(id, now);
+        // Each lease is renewed every 20 s, until most of the first TTLs have ended.
+        long renewed = 0;
+        for (int scan = 40; scan < 200; scan++) {
+            long now = MILLISECONDS.toNanos(500L * scan);
+            for (long id = 1L + scan % 40; id <= MILLION; id += 40) {
+                renewed += lessor.renew(id, now).state() == Renewal.State.RENEWED ? 1 : 0;
             }
-            long scan = System.nanoTime();
             assertThat(lessor.doWork(now)).isZero();
-            scan = System.nanoTime() - scan;
-            duty += scan;
-            longest = Math.max(longest, scan);
         }
+        assertThat(renewed).isEqualTo(4L * MILLION);
 
-        long promoting = System.nanoTime();
-        lessor.promote(SECONDS.toNanos(90), SECONDS.toNanos(1));
-        promoting = System.nanoTime() - promoting;
-
-        long expiring = System.nanoTime();
-        long revoked = 0;
-        long now = SECONDS.toNanos(90);
-        for (int scans = 0; revoked < MILLION; scans++) {
-            assertThat(scans).as("scans for %d revocations", revoked).isLessThan(4000);
-            now += MILLISECONDS.toNanos(500);
-            lessor.doWork(now);
-            for (long id : sink.takeRevocations()) {
+        long promoted = SECONDS.toNanos(100);
+        lessor.promote(promoted, 0);
+        long seconds = 0;
+        while (lessor.size() > 0) {
+            seconds++;
+            assertThat(seconds)
+                    .as("%d leases are left", lessor.size())
+                    .isLessThan(65 + MILLION / Lessor.SPREAD_PER_SECOND);
+            lessor.doWork(promoted + SECONDS.toNanos(seconds));
+            List<Long> expired = sink.takeRevocations();
+            assertThat(expired.size()).isLessThan(2 * Lessor.SPREAD_PER_SECOND);
+            assertThat(expired.stream()
+                            .mapToLong(LessorScaleTest::ttlSeconds)
+                            .max()
+                            .orElse(0))
+                    .isLessThanOrEqualTo(seconds);
+            for (long id : expired) {
+                // Fails for a lease that was offered twice.
                 lessor.revoke(id);
-                revoked++;
             }
         }
-        expiring = System.nanoTime() - expiring;
-        assertThat(lessor.size()).isZero();
-        System.out.printf(
-                "a million leases: %d bytes each; grant %d ns, renew %d ns; a minute's expiry duty with all renewed each"
-                        + " 20 s %d ms (longest scan %d ms); promotion %d ms; expiry and revocation %d ns each, all within"
-                        + " %d s of the promotion%n",
-                bytesPerLease,
-                granting / MILLION,
-                renewing / MILLION,
-                millis(duty),
-                millis(longest),
-                millis(promoting),
-                expiring / MILLION,
-                SECONDS.convert(now, java.util.concurrent.TimeUnit.NANOSECONDS) - 90);
-        assertThat(bytesPerLease).isLessThan(180);
+        assertThat(seconds).isGreaterThan(60 + MILLION / Lessor.SPREAD_PER_SECOND - 2);
     }
 
-    private static long millis(long nanos) {
-        return nanos / 1_000_000;
+    private static long ttlSeconds(long lease) {
+        return 60 + lease % 60;
     }
 
     /** The live heap: the lowest of several readings, each after a collection. */

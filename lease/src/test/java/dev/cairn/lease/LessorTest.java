@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -53,10 +54,10 @@ class LessorTest {
         lessor.grant(1, 60, at(0));
         lessor.grant(2, 60, at(0));
         // The role is checked when the renewal begins and again before it is answered.
-        AtomicInteger looks = new AtomicInteger(Integer.MIN_VALUE);
+        AtomicInteger roleChecks = new AtomicInteger(Integer.MIN_VALUE);
         lessor.setRoleSource(
                 () -> {
-                    if (looks.incrementAndGet() == 2) {
+                    if (roleChecks.incrementAndGet() == 2) {
                         revoke(1);
                     }
                     return true;
@@ -64,7 +65,7 @@ class LessorTest {
                 Long.MAX_VALUE);
         lessor.promote(at(0), 0);
         lessor.doWork(at(0));
-        looks.set(0);
+        roleChecks.set(0);
         assertThat(lessor.renew(1, at(1)).state()).isEqualTo(Renewal.State.UNKNOWN);
         assertThat(lessor.exists(1)).isFalse();
         assertThat(lessor.renew(2, at(1)).state()).isEqualTo(Renewal.State.RENEWED);
@@ -274,6 +275,34 @@ class LessorTest {
     }
 
     @Test
+    void shouldExpireExactlyAtTheEndOfTheTtl() throws LeaseException {
+        assertRefused(Reason.NOT_PRIMARY, () -> lessor.expired(at(0)));
+        assertThat(lessor.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
+        lessor.promote(at(0), 0);
+        lessor.grant(1, 5, at(0));
+        lessor.grant(2, 5, at(0));
+        assertThat(lessor.expired(at(5) - 1)).isEmpty();
+        assertThat(lessor.renew(1, at(5) - 1).state()).isEqualTo(Renewal.State.RENEWED);
+        assertThat(lessor.renew(2, at(5)).state()).isEqualTo(Renewal.State.EXPIRED);
+        assertThat(lessor.expired(at(5))).containsExactly(2);
+        // The lease stays expired for a renewal that read the clock earlier, however often it is examined.
+        assertThat(lessor.expired(at(5))).containsExactly(2);
+        assertThat(lessor.renew(2, at(4)).state()).isEqualTo(Renewal.State.EXPIRED);
+    }
+
+    @Test
+    void shouldAgeLeasesBySkippedTime() throws LeaseException {
+        AtomicLong skipped = new AtomicLong();
+        Lessor lessor = new Lessor(tables, OPTIONS, sink, LeaseMeter.NONE, skipped::get, ORIGIN);
+        lessor.promote(at(0), 0);
+        lessor.grant(1, 60, at(0));
+        skipped.set(SECONDS.toNanos(45));
+        assertThat(lessor.timeToLive(1, at(5))).isEqualTo(new TimeToLive(10, 60));
+        lessor.doWork(at(5));
+        assertThat(lessor.nextDeadlineNanos()).isEqualTo(at(5) + MILLISECONDS.toNanos(Lessor.SCAN_MILLIS));
+    }
+
+    @Test
     void shouldKeepRenewedLease() throws LeaseException {
         lessor.promote(at(0), 0);
         lessor.grant(1, 5, at(0));
@@ -436,6 +465,39 @@ class LessorTest {
     }
 
     @Test
+    void shouldDropLeasesThatAReceivedTableLacks() throws LeaseException {
+        lessor.grant(1, 60, at(0));
+        lessor.attach(1, key("a"));
+        tables.delete(Table.LEASE, LeaseFormat.key(1));
+        lessor.restore();
+        assertThat(lessor.exists(1)).isFalse();
+        assertThat(lessor.heapBytes()).isZero();
+
+        // A lease that was granted during one scan is in the table that the next scan starts from.
+        lessor.grant(2, 60, at(0));
+        lessor.restore();
+        assertThat(lessor.wasRestored(2)).isTrue();
+    }
+
+    @Test
+    void shouldCountTheMemoryOfEachLeaseAndKeyOnce() throws LeaseException {
+        lessor.grant(1, 60, at(0));
+        assertThat(lessor.heapBytes()).isEqualTo(128);
+        for (String key : List.of("a", "a", "bb", "ccc", "ccc")) {
+            lessor.attach(1, key(key));
+        }
+        assertThat(lessor.heapBytes()).isEqualTo(128 + 97 + 98 + 99);
+        assertThat(lessor.wouldAttach(1, key("a"))).isFalse();
+        assertThat(lessor.wouldAttach(2, key("a"))).isFalse();
+        lessor.detach(1, key("a"));
+        lessor.detach(1, key("a"));
+        assertThat(lessor.wouldAttach(1, key("a"))).isTrue();
+        assertThat(lessor.heapBytes()).isEqualTo(128 + 98 + 99);
+        lessor.revoke(1);
+        assertThat(lessor.heapBytes()).isZero();
+    }
+
+    @Test
     void shouldRefuseDamagedTable() {
         tables.put(Table.LEASE, LeaseFormat.key(1), LeaseFormat.value(2, 60, 0));
         assertThatThrownBy(lessor::restore)
@@ -548,6 +610,23 @@ class LessorTest {
         sink.takesWhenHolding = held -> true;
         assertThat(lessor.doWork(at(13))).isEqualTo(500);
         assertThat(sink.checkpoints).extracting(RecordingSink.Checkpoint::lease).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void shouldPlanCheckpointsAfterAPromotionAndAfterACheckpoint() throws LeaseException {
+        Lessor lessor = new Lessor(tables, OPTIONS.withCheckpointInterval(100), sink, at(0));
+        lessor.grant(1, 1000, at(0));
+        lessor.promote(at(0), 0);
+        lessor.doWork(at(101));
+        assertThat(sink.checkpoints).containsExactly(new RecordingSink.Checkpoint(1, 899));
+
+        // A short remaining TTL needs no further checkpoint; one that is cleared does.
+        lessor.checkpoint(1, 50, at(101));
+        lessor.doWork(at(300));
+        assertThat(sink.checkpoints).hasSize(1);
+        lessor.checkpoint(1, 0, at(300));
+        lessor.doWork(at(401) + 1);
+        assertThat(sink.checkpoints).endsWith(new RecordingSink.Checkpoint(1, 599));
     }
 
     private static void run(Lessor lessor, long fromSeconds, long toSeconds) {

@@ -22,12 +22,15 @@ import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
+import dev.cairn.raft.message.IdSet;
 import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.membership.ChangeListener;
 import dev.cairn.server.membership.Cluster;
+import dev.cairn.server.membership.ConfStateFormat;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberFormat;
 import dev.cairn.server.membership.MemberIdentity;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -44,7 +47,8 @@ class ClusterEntriesTest {
     private static final long SELF = 1;
     private static final long OTHER = 2;
 
-    private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
+    private final MemoryBackend.Disk disk = new MemoryBackend.Disk();
+    private final MvccStore store = MvccStore.open(StoreOptions.of(disk));
     private final Cluster cluster = new Cluster(new MemberIdentity(9, SELF), store);
     private final List<String> events = new ArrayList<>();
     private Applier applier = applier();
@@ -129,8 +133,8 @@ class ClusterEntriesTest {
     @Test
     void shouldRefuseTheRemovalOfTheLastVoter() {
         change(ConfChangeType.REMOVE_NODE, member(OTHER, false));
-        ConfChange made = change(ConfChangeType.REMOVE_NODE, member(SELF, false));
-        assertThat(made.nodeId()).isZero();
+        ConfChange applied = change(ConfChangeType.REMOVE_NODE, member(SELF, false));
+        assertThat(applied.nodeId()).isZero();
         assertThat(events).containsExactly("change null", "change MEMBER_NOT_ENOUGH_STARTED");
     }
 
@@ -139,6 +143,33 @@ class ClusterEntriesTest {
         change(ConfChangeType.ADD_LEARNER_NODE, member(3, true));
         change(ConfChangeType.ADD_LEARNER_NODE, member(4, true));
         assertThat(events).containsExactly("change null", "change TOO_MANY_LEARNERS");
+    }
+
+    @Test
+    void shouldPromoteALearner() {
+        change(ConfChangeType.ADD_LEARNER_NODE, member(3, true));
+        ByteString promotion = MemberFormat.encodeChange(new MemberFormat.Change(member(3, false), true));
+        change(ConfChangeType.ADD_NODE, 3, promotion);
+        assertThat(reloaded().member(3)).isEqualTo(member(3, false));
+    }
+
+    @Test
+    void shouldUpdatePeerUrlsUnlessAnotherMemberHasThem() {
+        Member moved = new Member(OTHER, List.of("http://new:2"), false, "", List.of());
+        change(ConfChangeType.UPDATE_NODE, moved);
+        change(ConfChangeType.UPDATE_NODE, new Member(OTHER, member(SELF, false).peerUrls(), false, "", List.of()));
+        assertThat(events).containsExactly("change null", "change PEER_URL_EXISTS");
+        assertThat(reloaded().member(OTHER)).isEqualTo(moved);
+    }
+
+    @Test
+    void shouldStoreTheConfigurationWithTheIndexOfItsEntry() throws IOException {
+        store.close();
+        try (MvccStore restarted = MvccStore.open(StoreOptions.of(disk))) {
+            assertThat(restarted.appliedState().index()).isEqualTo(index);
+            assertThat(ConfStateFormat.voters(restarted.appliedState().confState()))
+                    .isEqualTo(IdSet.of(SELF, OTHER));
+        }
     }
 
     private Applier applier() {
@@ -170,8 +201,12 @@ class ClusterEntriesTest {
     }
 
     private ConfChange change(ConfChangeType type, Member member) {
+        return change(type, member.id(), MemberFormat.encode(member));
+    }
+
+    private ConfChange change(ConfChangeType type, long member, ByteString context) {
         index++;
-        ConfChange change = new ConfChange(index, type, member.id(), MemberFormat.encode(member));
+        ConfChange change = new ConfChange(index, type, member, context);
         return Objects.requireNonNull(
                 applier.apply(new Entry(1, index, EntryType.CONF_CHANGE, ConfChangeFormat.encode(change))));
     }

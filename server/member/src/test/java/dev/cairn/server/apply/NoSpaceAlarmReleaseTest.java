@@ -138,6 +138,16 @@ class NoSpaceAlarmReleaseTest {
     }
 
     @Test
+    void shouldDisarmAnAlarmThatIsAppliedSecondsAfterTheStoreWasFull() {
+        alarms.deactivate(SELF, AlarmType.NOSPACE);
+        after(10, 1000);
+        after(3, 100);
+        alarms.activate(SELF, AlarmType.NOSPACE);
+        after(2, 100);
+        assertThat(proposed).hasSize(1);
+    }
+
+    @Test
     void shouldKeepAlarmsOfOtherMembersAndTypes() {
         alarms.deactivate(SELF, AlarmType.NOSPACE);
         alarms.activate(OTHER, AlarmType.NOSPACE);
