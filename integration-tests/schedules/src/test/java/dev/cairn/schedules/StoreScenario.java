@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.snapshot.StoreCopies;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.store.MvccStore;
@@ -135,7 +136,7 @@ final class StoreScenario {
             for (int index = 1; index <= entries; index++) {
                 Writes.put(leader, index, KEYS);
             }
-            return Writes.copy(leader, options("replacement"));
+            return StoreCopies.copy(leader, options("replacement"));
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.snapshot.StoreCopies;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.server.thread.DutyThread;
@@ -126,7 +127,7 @@ final class WatchScenario implements HeaderSource {
             for (int index = 1; index <= history.size(); index++) {
                 Writes.put(leader, index, history.get(index - 1));
             }
-            return Writes.copy(leader, options());
+            return StoreCopies.copy(leader, options());
         }
     }
 

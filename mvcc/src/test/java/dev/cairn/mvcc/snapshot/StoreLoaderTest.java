@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
@@ -104,38 +103,6 @@ class StoreLoaderTest {
                 .build();
     }
 
-    /** Loads the content that a database file of the store would have. */
-    private static void load(MvccStore from, StoreLoader into) throws InvalidContentException {
-        InvalidContentException[] refused = new InvalidContentException[1];
-        from.export(new BucketVisitor() {
-            private String bucket = "";
-
-            @Override
-            public void bucket(String name) {
-                bucket = name;
-            }
-
-            @Override
-            public void pair(ByteString key, ByteString value) {
-                try {
-                    if (bucket.equals(EtcdView.KEY_BUCKET)) {
-                        into.revision(key.toByteArray(), value.toByteArray());
-                    }
-                    for (Table table : Table.values()) {
-                        if (bucket.equals(table.bucket())) {
-                            into.pair(table, key.toByteArray(), value.toByteArray());
-                        }
-                    }
-                } catch (InvalidContentException e) {
-                    refused[0] = e;
-                }
-            }
-        });
-        if (refused[0] != null) {
-            throw refused[0];
-        }
-    }
-
     private static List<ByteString> range(MvccStore store, long revision) throws KvException {
         return store.range(RangeRequest.newBuilder()
                         .setKey(KeyRange.FIRST_KEY)
@@ -171,7 +138,7 @@ class StoreLoaderTest {
             MvccStore original = original();
             MemoryBackend.Disk disk = new MemoryBackend.Disk();
             try (StoreLoader loader = StoreLoader.open(StoreOptions.of(disk))) {
-                load(original, loader);
+                StoreCopies.load(original, loader);
                 assertThat(loader.finish().index()).isEqualTo(index);
             }
             MvccStore loaded = MvccStore.open(StoreOptions.of(disk).withCompaction(50, 0));

@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.BucketVisitor;
-import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.store.MvccStore;
@@ -25,7 +22,6 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -60,41 +56,6 @@ class StoreReplacementTest {
         }
         store.txn(both.build());
         store.applied(entry, 2);
-    }
-
-    private static StoreReplacement copy(MvccStore from, StoreOptions into) throws Exception {
-        try (StoreLoader loader = StoreLoader.open(into)) {
-            from.export(new BucketVisitor() {
-                private String bucket = "";
-
-                @Override
-                public void bucket(String name) {
-                    bucket = name;
-                }
-
-                @Override
-                public void pair(ByteString key, ByteString value) {
-                    try {
-                        if (bucket.equals(EtcdView.KEY_BUCKET)) {
-                            loader.revision(key.toByteArray(), value.toByteArray());
-                        } else {
-                            loader.pair(tableOf(bucket), key.toByteArray(), value.toByteArray());
-                        }
-                    } catch (InvalidContentException e) {
-                        throw new AssertionError(e);
-                    }
-                }
-            });
-            loader.finish();
-        }
-        return StoreReplacement.open(into);
-    }
-
-    private static Table tableOf(String bucket) {
-        return Arrays.stream(Table.values())
-                .filter(table -> table.bucket().equals(bucket))
-                .findFirst()
-                .orElseThrow();
     }
 
     private static RangeResponse both(MvccStore store, long revision) throws KvException {
@@ -165,7 +126,7 @@ class StoreReplacementTest {
                 leader.applied(entry, 2);
             }
             Path aside = directory.resolve("aside-" + round);
-            StoreReplacement newer = copy(leader, StoreOptions.lmdb(aside, 0));
+            StoreReplacement newer = StoreCopies.copy(leader, StoreOptions.lmdb(aside, 0));
             assertThat(newer.applied().index()).isEqualTo(entry);
             follower.replace(newer).close();
             newer.close();
@@ -212,7 +173,7 @@ class StoreReplacementTest {
         StoreImage lost = follower.image();
         Retired old;
         try (ReadView before = StoreInternals.state(follower).open()) {
-            old = follower.replace(copy(leader, StoreOptions.lmdb(directory.resolve("aside"), 0)));
+            old = follower.replace(StoreCopies.copy(leader, StoreOptions.lmdb(directory.resolve("aside"), 0)));
             try (RangeCursor cursor = before.range(KeyRange.single(FIRST), 10)) {
                 assertThat(cursor.next()).isTrue();
                 assertThat(cursor.keyValue()).isNotEmpty();
@@ -232,7 +193,7 @@ class StoreReplacementTest {
     void shouldRefuseAStoreThatIsNotNewer() throws Exception {
         MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
         apply(store, 1);
-        try (StoreReplacement same = copy(store, StoreOptions.of(new MemoryBackend.Disk()))) {
+        try (StoreReplacement same = StoreCopies.copy(store, StoreOptions.of(new MemoryBackend.Disk()))) {
             assertThatThrownBy(() -> store.replace(same)).isInstanceOf(IllegalArgumentException.class);
             apply(store, 2);
         }
@@ -255,7 +216,7 @@ class StoreReplacementTest {
         leader.scheduleCompaction(15, null);
         leader.applied(21, 2);
         apply(leader, 22);
-        follower.replace(copy(leader, StoreOptions.of(new MemoryBackend.Disk())))
+        follower.replace(StoreCopies.copy(leader, StoreOptions.of(new MemoryBackend.Disk())))
                 .close();
         follower.hash();
         assertThat(removed).isTrue();

@@ -20,6 +20,7 @@ import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.server.api.AttachedKeys;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.FakeStatus;
 import java.io.ByteArrayInputStream;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -72,7 +73,7 @@ class AccessTest {
             -----END CERTIFICATE-----
             """;
 
-    private final AppliedIndexWaitsTest.AppliedAt status = new AppliedIndexWaitsTest.AppliedAt();
+    private final FakeStatus status = new FakeStatus();
     private final AppliedIndexWaits waits = new AppliedIndexWaits(status, 1000);
     private final SimpleTokenProvider tokens = new SimpleTokenProvider(new SecureRandom(), TTL_SECONDS, () -> 0);
     private final ArrayDeque<Runnable> eventLoop = new ArrayDeque<>();
@@ -126,7 +127,7 @@ class AccessTest {
     }
 
     private void apply(long index) {
-        status.index = index;
+        status.appliedIndex = index;
         waits.applied(index);
     }
 
@@ -144,7 +145,7 @@ class AccessTest {
 
     @Test
     void shouldWaitForEntryThatCreatesTheToken() {
-        status.index = 5;
+        status.appliedIndex = 5;
         String letters = tokens.draw();
         identify(access, letters + ".7", null);
         assertThat(outcomes).isEmpty();
@@ -160,7 +161,7 @@ class AccessTest {
 
     @Test
     void shouldRejectTokenThatItsEntryDidNotCreate() {
-        status.index = 5;
+        status.appliedIndex = 5;
         identify(access, "abcdefghijklmnop.7", null);
         apply(7);
         runEventLoop();

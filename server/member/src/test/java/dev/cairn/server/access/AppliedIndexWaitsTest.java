@@ -2,53 +2,23 @@ package dev.cairn.server.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.server.api.MemberStatus;
+import dev.cairn.server.api.FakeStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class AppliedIndexWaitsTest {
-    private final AppliedAt status = new AppliedAt();
+    private final FakeStatus status = new FakeStatus();
     private final AppliedIndexWaits waits = new AppliedIndexWaits(status, 1000);
     private final List<String> events = new ArrayList<>();
-
-    /** A member whose applied index the test sets. */
-    static final class AppliedAt implements MemberStatus {
-        volatile long index;
-
-        @Override
-        public long leader() {
-            return 1;
-        }
-
-        @Override
-        public long term() {
-            return 1;
-        }
-
-        @Override
-        public long committedIndex() {
-            return index;
-        }
-
-        @Override
-        public long appliedIndex() {
-            return index;
-        }
-
-        @Override
-        public boolean isLearner() {
-            return false;
-        }
-    }
 
     private boolean await(long index, long nowNanos) {
         return waits.await(index, nowNanos, applied -> events.add(index + (applied ? " applied" : " late")));
     }
 
     private void apply(long index) {
-        status.index = index;
+        status.appliedIndex = index;
         waits.applied(index);
     }
 
@@ -68,7 +38,7 @@ class AppliedIndexWaitsTest {
 
     @Test
     void shouldReportEntryAppliedBeforeTheWait() {
-        status.index = 5;
+        status.appliedIndex = 5;
         assertThat(await(5, 0)).isTrue();
         assertThat(events).containsExactly("5 applied");
     }

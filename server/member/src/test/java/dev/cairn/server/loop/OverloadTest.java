@@ -4,41 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.cairn.lease.ExpirySink;
-import dev.cairn.lease.Lessor;
-import dev.cairn.lease.LessorOptions;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
-import dev.cairn.proto.raftpb.ConfChange;
-import dev.cairn.raft.MemoryRaftStorage;
-import dev.cairn.raft.RaftConfig;
-import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
-import dev.cairn.raft.message.HardState;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.apply.Applier;
-import dev.cairn.server.apply.ApplyLoop;
-import dev.cairn.server.apply.ClusterChanges;
-import dev.cairn.server.apply.PlainApplier;
-import dev.cairn.server.membership.Cluster;
-import dev.cairn.server.membership.Member;
-import dev.cairn.server.membership.MemberFormat;
-import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.server.testing.LogInMemory;
 import dev.cairn.server.thread.DutyThread;
-import dev.cairn.server.thread.NanoClock;
 import dev.cairn.threads.ThreadOwner;
-import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
-import dev.cairn.wal.WalMetadata;
 import dev.cairn.wal.WalOptions;
 import dev.cairn.wal.WalReader;
 import dev.cairn.wal.WalWriter;
@@ -54,7 +33,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -72,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 class OverloadTest {
-    private static final long MEMBER = 7;
     private static final int CLIENTS = 1000;
     private static final int REQUESTS_EACH = 20;
     private static final int CLIENT_THREADS = 8;
@@ -82,8 +59,6 @@ class OverloadTest {
     private static final long TIMEOUT_MILLIS = 100_000;
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
-
-    private final AtomicLong appliedIndex = new AtomicLong();
 
     @TempDir
     private Path directory;
@@ -98,69 +73,26 @@ class OverloadTest {
     private final DutyThread thread =
             new DutyThread(new ThreadOwner(), "overload", (name, cause) -> failure.set(cause));
     private final ExecutorService clients = Executors.newFixedThreadPool(CLIENT_THREADS);
-    private final StatusBoard status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
+    private StatusBoard status;
     private MvccStore store;
     private WalWriter wal;
     private Proposals proposals;
 
     @BeforeEach
     void found() throws IOException {
-        Member self = new Member(MEMBER, List.of("http://127.0.0.1:1"), false, "self", List.of());
-        ConfChange add = ConfChange.newBuilder()
-                .setNodeId(MEMBER)
-                .setContext(MemberFormat.encode(self))
-                .build();
-        List<Entry> founding = List.of(new Entry(1, 1, EntryType.CONF_CHANGE, add.toByteString()));
-        HardState hardState = new HardState(1, 0, 1);
-        wal = WalWriter.create(
-                directory.resolve("wal"),
-                new WalMetadata(MEMBER, 1),
-                founding,
-                hardState,
-                WalOptions.of(Runnable::run, new Stalling()));
-        MemoryRaftStorage storage = new MemoryRaftStorage();
-        storage.append(founding);
-        storage.setHardState(hardState);
-        store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
-        store.setLeases(lessor);
-        RequestIds ids = new RequestIds(MEMBER, 0);
-        proposals = new Proposals(ids, status, 1 << 20, TIMEOUT_MILLIS, thread::wake);
-        ReadIndexQueue reads = new ReadIndexQueue(
-                status,
-                ids,
-                TIMEOUT_MILLIS,
-                () -> Runnable::run,
-                ReadIndexListener.NONE,
-                thread::wake,
-                NanoClock.SYSTEM);
-        RaftInbox inbox = new RaftInbox(thread::wake);
-        LogLoop log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, thread::wake);
-        RaftControl control = new RaftControl(ids, status, TIMEOUT_MILLIS, () -> {}, thread::wake, NanoClock.SYSTEM);
-        Applier applier = PlainApplier.of(
-                store,
-                lessor,
-                new ClusterChanges(new Cluster(new MemberIdentity(1, MEMBER), store), 1, control, () -> {}),
-                proposals::settle);
-        ApplyLoop apply =
-                new ApplyLoop(applier, appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, thread::wake);
-        RaftNode core = new RaftNode(RaftConfig.builder()
-                .id(MEMBER)
-                .storage(storage)
-                .asyncStorageWrites(true)
-                .randomBelow(bound -> 0)
-                .build());
-        RaftLoop raft = new RaftLoop(
-                MEMBER,
-                core,
-                storage,
-                new RaftLoop.Parts(
-                        status, inbox, proposals, control, reads, log, apply, lost -> {}, (role, leader, term) -> {}),
-                100,
-                500,
-                new LogPins(),
-                System.nanoTime());
-        thread.start(List.of(raft, log, apply));
+        MemberLoops.Setup setup = new MemberLoops.Setup();
+        setup.wal = WalOptions.of(Runnable::run, new Stalling());
+        setup.timeoutMillis = TIMEOUT_MILLIS;
+        setup.runRaft = thread::wake;
+        setup.wakeRaft = thread::wake;
+        setup.wakeLog = thread::wake;
+        setup.wakeApply = thread::wake;
+        MemberLoops member = new MemberLoops(directory, setup);
+        status = member.status;
+        store = member.store;
+        wal = member.wal;
+        proposals = member.proposals;
+        thread.start(List.of(member.raft, member.log, member.apply));
         await(status::isSoloLeader);
     }
 

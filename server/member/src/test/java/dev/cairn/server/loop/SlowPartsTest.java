@@ -3,36 +3,17 @@ package dev.cairn.server.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.lease.ExpirySink;
-import dev.cairn.lease.Lessor;
-import dev.cairn.lease.LessorOptions;
-import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.raft.MemoryRaftStorage;
-import dev.cairn.raft.RaftConfig;
-import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
-import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
-import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
-import dev.cairn.server.apply.Applier;
 import dev.cairn.server.apply.ApplyLoop;
-import dev.cairn.server.apply.ClusterChanges;
-import dev.cairn.server.apply.PlainApplier;
-import dev.cairn.server.membership.Cluster;
-import dev.cairn.server.membership.MemberIdentity;
-import dev.cairn.server.thread.NanoClock;
-import dev.cairn.wal.SnapStore;
-import dev.cairn.wal.WalListener;
-import dev.cairn.wal.WalMetadata;
-import dev.cairn.wal.WalOptions;
 import dev.cairn.wal.WalReader;
 import dev.cairn.wal.WalWriter;
 import java.io.IOException;
@@ -40,7 +21,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 class SlowPartsTest {
-    private static final long MEMBER = 7;
+    private static final long MEMBER = MemberLoops.ID;
     private static final long LEADER = 9;
     private static final long TERM = 2;
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -63,8 +43,6 @@ class SlowPartsTest {
     private static final int MANY = 5_000;
 
     private static final ByteString SMALL = put("v");
-
-    private final AtomicLong appliedIndex = new AtomicLong(1);
 
     @TempDir
     private Path directory;
@@ -81,52 +59,20 @@ class SlowPartsTest {
 
     @BeforeEach
     void begin() throws IOException {
-        SnapshotMetadata start = new SnapshotMetadata(ConfState.ofVoters(MEMBER, LEADER), 1, 1);
-        HardState hardState = new HardState(TERM, LEADER, 1);
-        wal = WalWriter.create(
-                directory.resolve("wal"),
-                new WalMetadata(MEMBER, 1),
-                List.of(new Entry(1, 1, EntryType.NORMAL, ByteString.EMPTY)),
-                hardState,
-                WalOptions.of(Runnable::run, new WalListener() {}).withoutSync());
-        storage = new MemoryRaftStorage();
-        storage.applySnapshot(new Snapshot(ByteString.EMPTY, start));
-        storage.setHardState(hardState);
-        store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, now);
-        store.setLeases(lessor);
-        StatusBoard status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
-        RequestIds ids = new RequestIds(MEMBER, 0);
-        Proposals proposals = new Proposals(ids, status, 1 << 20, 7000, () -> {});
-        ReadIndexQueue reads = new ReadIndexQueue(
-                status, ids, 7000, () -> Runnable::run, ReadIndexListener.NONE, () -> {}, NanoClock.SYSTEM);
-        inbox = new RaftInbox(() -> {});
-        log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, () -> {});
-        RaftControl control = new RaftControl(ids, status, 7000, () -> {}, () -> {}, NanoClock.SYSTEM);
-        Applier applier = PlainApplier.of(
-                store,
-                lessor,
-                new ClusterChanges(new Cluster(new MemberIdentity(1, MEMBER), store), 1, control, () -> {}),
-                proposals::settle);
-        apply = new ApplyLoop(applier, appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, () -> {});
-        RaftNode core = new RaftNode(RaftConfig.builder()
-                .id(MEMBER)
-                .storage(storage)
-                .applied(1)
-                .asyncStorageWrites(true)
-                .maxSizePerMessage(1 << 20)
-                .randomBelow(bound -> 0)
-                .build());
-        raft = new RaftLoop(
-                MEMBER,
-                core,
-                storage,
-                new RaftLoop.Parts(
-                        status, inbox, proposals, control, reads, log, apply, sent::addAll, (role, leader, term) -> {}),
-                100,
-                500,
-                new LogPins(),
-                now);
+        MemberLoops.Setup setup = new MemberLoops.Setup();
+        setup.wal = setup.wal.withoutSync();
+        setup.leader = LEADER;
+        setup.term = TERM;
+        setup.nowNanos = now;
+        setup.peers = sent::addAll;
+        MemberLoops member = new MemberLoops(directory, setup);
+        store = member.store;
+        wal = member.wal;
+        log = member.log;
+        inbox = member.inbox;
+        storage = member.storage;
+        apply = member.apply;
+        raft = member.raft;
     }
 
     @AfterEach

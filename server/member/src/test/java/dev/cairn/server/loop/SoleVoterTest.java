@@ -4,40 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.cairn.lease.ExpirySink;
-import dev.cairn.lease.Lessor;
-import dev.cairn.lease.LessorOptions;
-import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.raftpb.ConfChange;
 import dev.cairn.raft.MemoryRaftStorage;
-import dev.cairn.raft.RaftConfig;
-import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.raft.message.ConfChangeType;
-import dev.cairn.raft.message.Entry;
-import dev.cairn.raft.message.EntryType;
-import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.apply.Applier;
 import dev.cairn.server.apply.ApplyLoop;
-import dev.cairn.server.apply.ClusterChanges;
-import dev.cairn.server.apply.PlainApplier;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberFormat;
-import dev.cairn.server.membership.MemberIdentity;
-import dev.cairn.server.thread.NanoClock;
-import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
-import dev.cairn.wal.WalMetadata;
 import dev.cairn.wal.WalOptions;
 import dev.cairn.wal.WalWriter;
 import java.io.IOException;
@@ -45,7 +27,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,14 +37,12 @@ import org.junit.jupiter.api.io.TempDir;
  * store and loops by hand on the test's thread, with a clock that only the test advances.
  */
 class SoleVoterTest {
-    private static final long MEMBER = 7;
-    private static final long TICK_MILLIS = 100;
+    private static final long MEMBER = MemberLoops.ID;
+    private static final long TICK_MILLIS = MemberLoops.TICK_MILLIS;
     private static final int ELECTION_TICKS = 10;
     private static final long TIMEOUT_MILLIS = 7000;
     private static final long OTHER = 9;
     private static final long RETAINED = 500;
-
-    private final AtomicLong appliedIndex = new AtomicLong();
 
     @TempDir
     private Path directory;
@@ -88,59 +67,30 @@ class SoleVoterTest {
 
     @BeforeEach
     void found() throws IOException {
-        Member self = new Member(MEMBER, List.of("http://127.0.0.1:1"), false, "self", List.of());
-        ConfChange add = ConfChange.newBuilder()
-                .setNodeId(MEMBER)
-                .setContext(MemberFormat.encode(self))
-                .build();
-        List<Entry> founding = List.of(new Entry(1, 1, EntryType.CONF_CHANGE, add.toByteString()));
-        HardState hardState = new HardState(1, 0, 1);
-        WalListener listener = new WalListener() {
+        MemberLoops.Setup setup = new MemberLoops.Setup();
+        setup.wal = WalOptions.of(Runnable::run, new WalListener() {
             @Override
             public void synced(long nanos) {
                 synced.add("sync");
             }
-        };
-        wal = WalWriter.create(
-                directory.resolve("wal"),
-                new WalMetadata(MEMBER, 1),
-                founding,
-                hardState,
-                WalOptions.of(Runnable::run, listener));
-        storage = new MemoryRaftStorage();
-        storage.append(founding);
-        storage.setHardState(hardState);
-        store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-        cluster = new Cluster(new MemberIdentity(1, MEMBER), store);
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, now);
-        store.setLeases(lessor);
-        status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
-        RequestIds ids = new RequestIds(MEMBER, 0);
-        proposals = new Proposals(ids, status, 1 << 20, TIMEOUT_MILLIS, () -> {});
-        reads = new ReadIndexQueue(
-                status, ids, TIMEOUT_MILLIS, () -> Runnable::run, ReadIndexListener.NONE, () -> {}, NanoClock.SYSTEM);
-        inbox = new RaftInbox(() -> {});
-        log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, () -> {});
-        control = new RaftControl(ids, status, TIMEOUT_MILLIS, () -> {}, () -> {}, NanoClock.SYSTEM);
-        Applier applier =
-                PlainApplier.of(store, lessor, new ClusterChanges(cluster, 1, control, () -> {}), proposals::settle);
-        apply = new ApplyLoop(applier, appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, () -> {});
-        RaftNode core = new RaftNode(RaftConfig.builder()
-                .id(MEMBER)
-                .storage(storage)
-                .asyncStorageWrites(true)
-                .randomBelow(bound -> 0)
-                .build());
-        raft = new RaftLoop(
-                MEMBER,
-                core,
-                storage,
-                new RaftLoop.Parts(
-                        status, inbox, proposals, control, reads, log, apply, this::drop, (role, leader, term) -> {}),
-                TICK_MILLIS,
-                RETAINED,
-                new LogPins(),
-                now);
+        });
+        setup.timeoutMillis = TIMEOUT_MILLIS;
+        setup.retainedEntries = RETAINED;
+        setup.nowNanos = now;
+        setup.peers = this::drop;
+        MemberLoops member = new MemberLoops(directory, setup);
+        store = member.store;
+        wal = member.wal;
+        status = member.status;
+        proposals = member.proposals;
+        reads = member.reads;
+        cluster = member.cluster;
+        log = member.log;
+        control = member.control;
+        inbox = member.inbox;
+        storage = member.storage;
+        apply = member.apply;
+        raft = member.raft;
     }
 
     @AfterEach

@@ -9,7 +9,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.server.api.Completion;
-import dev.cairn.server.api.MemberStatus;
+import dev.cairn.server.api.FakeStatus;
 import dev.cairn.server.membership.Cluster;
 import dev.cairn.server.membership.Member;
 import dev.cairn.server.membership.MemberIdentity;
@@ -28,12 +28,12 @@ class StallHandOverTest {
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final Cluster cluster = new Cluster(new MemberIdentity(9, 1), store);
     private final List<Long> transfers = new ArrayList<>();
-    private long leader = 1;
+    private final FakeStatus status = new FakeStatus();
     private long stalled;
     private @Nullable Member successor;
     private final StallHandOver watch = new StallHandOver(
             cluster,
-            new Status(),
+            status,
             new Group(),
             now -> stalled,
             others -> {
@@ -42,33 +42,6 @@ class StallHandOverTest {
             },
             TIMEOUT,
             0);
-
-    private final class Status implements MemberStatus {
-        @Override
-        public long leader() {
-            return leader;
-        }
-
-        @Override
-        public long term() {
-            return 1;
-        }
-
-        @Override
-        public long committedIndex() {
-            return 0;
-        }
-
-        @Override
-        public long appliedIndex() {
-            return 0;
-        }
-
-        @Override
-        public boolean isLearner() {
-            return false;
-        }
-    }
 
     private final class Group implements RaftGroup {
         @Override
@@ -122,9 +95,9 @@ class StallHandOverTest {
     @Test
     void shouldDoNothingAsFollowerOrWithoutSuccessor() {
         stalled = 2 * TIMEOUT;
-        leader = 2;
+        status.leader = 2;
         watch.doWork(TIMEOUT);
-        leader = 1;
+        status.leader = 1;
         successor = null;
         watch.doWork(2 * TIMEOUT);
         assertThat(transfers).isEmpty();

@@ -12,12 +12,10 @@ import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.net.EventLoops;
 import dev.cairn.server.rpc.Caller;
-import io.grpc.Attributes;
+import dev.cairn.server.rpc.RecordedCall;
 import io.grpc.Context;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -26,7 +24,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -119,10 +116,13 @@ class LocalCallsTest {
                 Context.current().withValue(WHO, "somebody").withCancellation();
         outer.run(() -> {
             var ignored = new Caller.Interceptor()
-                    .interceptCall(new OuterCall(loop::add), new Metadata(), (call, metadata) -> {
-                        calls = services.ofCurrentCaller();
-                        return new ServerCall.Listener<LeaseGrantRequest>() {};
-                    });
+                    .interceptCall(
+                            new RecordedCall<>(LeaseGrpc.getLeaseGrantMethod(), loop::add),
+                            new Metadata(),
+                            (call, metadata) -> {
+                                calls = services.ofCurrentCaller();
+                                return new ServerCall.Listener<LeaseGrantRequest>() {};
+                            });
         });
         outer.cancel(null);
     }
@@ -235,43 +235,5 @@ class LocalCallsTest {
         runTasks();
         assertThat(events).isEmpty();
         assertThat(renewals.size()).isZero();
-    }
-
-    /** The outer call as the interceptor sees it: it has the event loop of its connection. */
-    private static final class OuterCall extends ServerCall<LeaseGrantRequest, LeaseGrantResponse> {
-        private final Executor eventLoop;
-
-        OuterCall(Executor eventLoop) {
-            this.eventLoop = eventLoop;
-        }
-
-        @Override
-        public Attributes getAttributes() {
-            return Attributes.newBuilder()
-                    .set(EventLoops.OF_CONNECTION, eventLoop)
-                    .build();
-        }
-
-        @Override
-        public void request(int count) {}
-
-        @Override
-        public void sendHeaders(Metadata headers) {}
-
-        @Override
-        public void sendMessage(LeaseGrantResponse message) {}
-
-        @Override
-        public void close(Status status, Metadata trailers) {}
-
-        @Override
-        public boolean isCancelled() {
-            return false;
-        }
-
-        @Override
-        public MethodDescriptor<LeaseGrantRequest, LeaseGrantResponse> getMethodDescriptor() {
-            return LeaseGrpc.getLeaseGrantMethod();
-        }
     }
 }

@@ -11,13 +11,15 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.api.MemberStatus;
+import dev.cairn.server.api.FakeStatus;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,7 +28,12 @@ import org.junit.jupiter.api.Test;
  */
 class LearnerInterceptorTest {
     private final List<String> reached = new ArrayList<>();
-    private boolean learner = true;
+    private final FakeStatus status = new FakeStatus();
+
+    @BeforeEach
+    void becomeLearner() {
+        status.learner = true;
+    }
 
     @Test
     void shouldServeStatusAndSerializableRanges() {
@@ -62,7 +69,7 @@ class LearnerInterceptorTest {
 
     @Test
     void shouldServeEverythingAsAVoter() {
-        learner = false;
+        status.learner = false;
         assertThat(call(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance()))
                 .isEqualTo(Status.OK);
         assertThat(open(WatchGrpc.getWatchMethod())).isEqualTo(Status.OK);
@@ -78,8 +85,8 @@ class LearnerInterceptorTest {
 
     /** The status with which the interceptor ended the call; OK if it let the call through. */
     private <Q, R> Status run(MethodDescriptor<Q, R> method, @org.jspecify.annotations.Nullable Q request) {
-        Call<Q, R> call = new Call<>(method);
-        ServerCall.Listener<Q> listener = new LearnerInterceptor(new FakeStatus())
+        RecordedCall<Q, R> call = new RecordedCall<>(method);
+        ServerCall.Listener<Q> listener = new LearnerInterceptor(status)
                 .interceptCall(call, new Metadata(), (started, metadata) -> new ServerCall.Listener<Q>() {
                     @Override
                     public void onHalfClose() {
@@ -90,66 +97,6 @@ class LearnerInterceptorTest {
             listener.onMessage(request);
         }
         listener.onHalfClose();
-        return call.closed;
-    }
-
-    private final class FakeStatus implements MemberStatus {
-        @Override
-        public long leader() {
-            return 1;
-        }
-
-        @Override
-        public long term() {
-            return 1;
-        }
-
-        @Override
-        public long committedIndex() {
-            return 0;
-        }
-
-        @Override
-        public long appliedIndex() {
-            return 0;
-        }
-
-        @Override
-        public boolean isLearner() {
-            return learner;
-        }
-    }
-
-    private static final class Call<Q, R> extends ServerCall<Q, R> {
-        private final MethodDescriptor<Q, R> method;
-        private Status closed = Status.OK;
-
-        Call(MethodDescriptor<Q, R> method) {
-            this.method = method;
-        }
-
-        @Override
-        public void request(int messages) {}
-
-        @Override
-        public void sendHeaders(Metadata headers) {}
-
-        @Override
-        public void sendMessage(R message) {}
-
-        @Override
-        public void close(Status status, Metadata trailers) {
-            closed = status;
-        }
-
-        @Override
-        public boolean isCancelled() {
-            return false;
-        }
-
-        @Override
-        public MethodDescriptor<Q, R> getMethodDescriptor() {
-            return method;
-        }
+        return Objects.requireNonNullElse(call.status, Status.OK);
     }
 }

@@ -12,11 +12,9 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.api.MemberStatus;
+import dev.cairn.server.api.FakeStatus;
 import dev.cairn.server.api.RequestText;
 import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.net.EventLoops;
-import io.grpc.Attributes;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -24,9 +22,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -36,35 +32,6 @@ class LimitsTest {
     private final Metrics metrics = new Metrics();
     private final LeaderWatch watch = new LeaderWatch(status);
     private final ClientMetadata interceptor = new ClientMetadata(status, watch, metrics.server.clientRequestsTotal);
-
-    private static final class FakeStatus implements MemberStatus {
-        private long leader = 1;
-
-        @Override
-        public long leader() {
-            return leader;
-        }
-
-        @Override
-        public long term() {
-            return 1;
-        }
-
-        @Override
-        public long committedIndex() {
-            return 1;
-        }
-
-        @Override
-        public long appliedIndex() {
-            return 1;
-        }
-
-        @Override
-        public boolean isLearner() {
-            return false;
-        }
-    }
 
     private static final MethodDescriptor.Marshaller<String> TEXT = new MethodDescriptor.Marshaller<>() {
         @Override
@@ -78,52 +45,11 @@ class LimitsTest {
         }
     };
 
-    private static final class FakeCall extends ServerCall<String, String> {
-        private final MethodDescriptor.MethodType type;
-        private final List<String> sent = new ArrayList<>();
-        private @Nullable Status ending;
-
-        FakeCall(MethodDescriptor.MethodType type) {
-            this.type = type;
-        }
-
-        @Override
-        public void request(int count) {}
-
-        @Override
-        public void sendHeaders(Metadata headers) {}
-
-        @Override
-        public void sendMessage(String message) {
-            sent.add(message);
-        }
-
-        @Override
-        public void close(Status status, Metadata trailers) {
-            assertThat(ending).as("closed once").isNull();
-            ending = status;
-        }
-
-        @Override
-        public boolean isCancelled() {
-            return false;
-        }
-
-        @Override
-        public Attributes getAttributes() {
-            Executor direct = Runnable::run;
-            return Attributes.newBuilder().set(EventLoops.OF_CONNECTION, direct).build();
-        }
-
-        @Override
-        public MethodDescriptor<String, String> getMethodDescriptor() {
-            return MethodDescriptor.<String, String>newBuilder()
-                    .setType(type)
-                    .setFullMethodName("a/b")
-                    .setRequestMarshaller(TEXT)
-                    .setResponseMarshaller(TEXT)
-                    .build();
-        }
+    private static RecordedCall<String, String> call(MethodDescriptor.MethodType type) {
+        return new RecordedCall<>(MethodDescriptor.newBuilder(TEXT, TEXT)
+                .setType(type)
+                .setFullMethodName("a/b")
+                .build());
     }
 
     /** The handler of a call: the call that it was given, and whether it was cancelled. */
@@ -137,7 +63,7 @@ class LimitsTest {
         }
     }
 
-    private Handler start(FakeCall call, String... metadata) {
+    private Handler start(RecordedCall<String, String> call, String... metadata) {
         Metadata headers = new Metadata();
         for (int i = 0; i < metadata.length; i += 2) {
             headers.put(Metadata.Key.of(metadata[i], Metadata.ASCII_STRING_MARSHALLER), metadata[i + 1]);
@@ -155,19 +81,19 @@ class LimitsTest {
         status.leader = 0;
         for (MethodDescriptor.MethodType type :
                 List.of(MethodDescriptor.MethodType.UNARY, MethodDescriptor.MethodType.BIDI_STREAMING)) {
-            FakeCall refused = new FakeCall(type);
+            RecordedCall<String, String> refused = call(type);
             assertThat(start(refused, "hasleader", "true").call).isNull();
-            assertThat(refused.ending)
+            assertThat(refused.status)
                     .hasToString("Status{code=UNAVAILABLE, description=etcdserver: no leader, cause=null}");
-            assertThat(start(new FakeCall(type)).call).as("who does not ask").isNotNull();
-            assertThat(start(new FakeCall(type), "hasleader", "false").call).isNotNull();
+            assertThat(start(call(type)).call).as("who does not ask").isNotNull();
+            assertThat(start(call(type), "hasleader", "false").call).isNotNull();
         }
     }
 
     @Test
     void shouldEndStreamsAfterThreeChecksWithoutLeader() {
-        FakeCall bound = new FakeCall(MethodDescriptor.MethodType.BIDI_STREAMING);
-        FakeCall free = new FakeCall(MethodDescriptor.MethodType.BIDI_STREAMING);
+        RecordedCall<String, String> bound = call(MethodDescriptor.MethodType.BIDI_STREAMING);
+        RecordedCall<String, String> free = call(MethodDescriptor.MethodType.BIDI_STREAMING);
         Handler handler = start(bound, "hasleader", "true");
         start(free);
         status.leader = 0;
@@ -178,22 +104,22 @@ class LimitsTest {
         status.leader = 0;
         watch.check();
         watch.check();
-        assertThat(bound.ending).as("not three in a row yet").isNull();
+        assertThat(bound.status).as("not three in a row yet").isNull();
         watch.check();
-        assertThat(String.valueOf(bound.ending)).contains("etcdserver: no leader");
+        assertThat(String.valueOf(bound.status)).contains("etcdserver: no leader");
         assertThat(handler.released).isTrue();
-        assertThat(free.ending).isNull();
+        assertThat(free.status).isNull();
         assertThat(watch.streams()).isZero();
         ServerCall<String, String> seen = java.util.Objects.requireNonNull(handler.call);
         assertThat(seen.isCancelled()).isTrue();
         seen.sendMessage("late");
         seen.close(Status.OK, new Metadata());
-        assertThat(bound.sent).isEmpty();
+        assertThat(bound.responses).isEmpty();
     }
 
     @Test
     void shouldRemoveEndedStreams() {
-        FakeCall call = new FakeCall(MethodDescriptor.MethodType.BIDI_STREAMING);
+        RecordedCall<String, String> call = call(MethodDescriptor.MethodType.BIDI_STREAMING);
         Handler handler = start(call, "hasleader", "true");
         assertThat(watch.streams()).isOne();
         java.util.Objects.requireNonNull(handler.call).close(Status.OK, new Metadata());
@@ -202,11 +128,11 @@ class LimitsTest {
 
     @Test
     void shouldCountABoundedNumberOfVersions() {
-        start(new FakeCall(MethodDescriptor.MethodType.UNARY), "client-api-version", "3.7");
-        start(new FakeCall(MethodDescriptor.MethodType.BIDI_STREAMING), "client-api-version", "3.7");
-        start(new FakeCall(MethodDescriptor.MethodType.UNARY));
+        start(call(MethodDescriptor.MethodType.UNARY), "client-api-version", "3.7");
+        start(call(MethodDescriptor.MethodType.BIDI_STREAMING), "client-api-version", "3.7");
+        start(call(MethodDescriptor.MethodType.UNARY));
         for (int i = 0; i < 1000; i++) {
-            start(new FakeCall(MethodDescriptor.MethodType.UNARY), "client-api-version", "v" + i);
+            start(call(MethodDescriptor.MethodType.UNARY), "client-api-version", "v" + i);
         }
         List<String> series = metrics.render()
                 .lines()
@@ -225,9 +151,9 @@ class LimitsTest {
                 List.of(MethodDescriptor.MethodType.UNARY, MethodDescriptor.MethodType.BIDI_STREAMING)) {
             Metadata headers = InternalMetadata.newMetadata(
                     "client-api-version".getBytes(US_ASCII), new byte[] {'3', (byte) 0xff});
-            FakeCall call = new FakeCall(type);
+            RecordedCall<String, String> call = call(type);
             interceptor.interceptCall(call, headers, (seen, ignored) -> new ServerCall.Listener<>() {});
-            assertThat(call.ending).isEqualTo(EtcdError.INVALID_CLIENT_API_VERSION.status());
+            assertThat(call.status).isEqualTo(EtcdError.INVALID_CLIENT_API_VERSION.status());
         }
     }
 

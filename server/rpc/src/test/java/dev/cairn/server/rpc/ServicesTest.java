@@ -36,9 +36,9 @@ import dev.cairn.server.access.AppliedIndexWaits;
 import dev.cairn.server.access.TokenProviders;
 import dev.cairn.server.api.Completion;
 import dev.cairn.server.api.EtcdError;
+import dev.cairn.server.api.FakeStatus;
 import dev.cairn.server.api.LeaderLessor;
 import dev.cairn.server.api.LeaseRenewals;
-import dev.cairn.server.api.MemberStatus;
 import dev.cairn.server.api.ReadGate;
 import dev.cairn.server.api.ResponseHeaders;
 import dev.cairn.server.apply.Alarms;
@@ -75,34 +75,8 @@ class ServicesTest {
     private final Cluster cluster = new Cluster(new MemberIdentity(9, SELF), store);
     private final ResponseHeaders headers = new ResponseHeaders(9, SELF, () -> 3, store::currentRevision);
     private final ReadGate reads = read -> read.complete(1L);
-    private boolean learner;
 
-    private final MemberStatus status = new MemberStatus() {
-        @Override
-        public long leader() {
-            return OTHER;
-        }
-
-        @Override
-        public long term() {
-            return 3;
-        }
-
-        @Override
-        public long committedIndex() {
-            return 5;
-        }
-
-        @Override
-        public long appliedIndex() {
-            return 4;
-        }
-
-        @Override
-        public boolean isLearner() {
-            return learner;
-        }
-    };
+    private final FakeStatus status = followerStatus();
 
     @AfterEach
     void close() {
@@ -153,7 +127,7 @@ class ServicesTest {
                 Runnable::run,
                 new SnapshotStreams(store, () -> "3.7.0", Runnable::run, bytes -> {}));
         for (boolean state : new boolean[] {true, false}) {
-            learner = state;
+            status.learner = state;
             StatusResponse response = CalledService.call(
                             maintenance, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
                     .responses()
@@ -312,5 +286,14 @@ class ServicesTest {
         public boolean checkpoint(long lease, long remainingTtlSeconds) {
             return true;
         }
+    }
+
+    private static FakeStatus followerStatus() {
+        FakeStatus status = new FakeStatus();
+        status.leader = OTHER;
+        status.term = 3;
+        status.committedIndex = 5;
+        status.appliedIndex = 4;
+        return status;
     }
 }

@@ -12,7 +12,6 @@ import dev.cairn.server.api.EtcdError;
 import dev.cairn.server.config.TracingConfig;
 import dev.cairn.server.tracing.OpenTelemetryTracing;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -157,35 +156,11 @@ class TracingTest {
         @SuppressWarnings("unchecked") // The method name determines the types of the method.
         var method = (ServerMethodDefinition<PutRequest, PutResponse>)
                 service.getMethod(KVGrpc.getPutMethod().getFullMethodName());
-        ServerCall.Listener<PutRequest> listener =
-                Objects.requireNonNull(method).getServerCallHandler().startCall(new Answered(), metadata);
+        ServerCall.Listener<PutRequest> listener = Objects.requireNonNull(method)
+                .getServerCallHandler()
+                .startCall(new RecordedCall<>(KVGrpc.getPutMethod()), metadata);
         listener.onMessage(PutRequest.getDefaultInstance());
         listener.onHalfClose();
-    }
-
-    /** A transport that accepts everything. */
-    private static final class Answered extends ServerCall<PutRequest, PutResponse> {
-        @Override
-        public void request(int count) {}
-
-        @Override
-        public void sendHeaders(Metadata headers) {}
-
-        @Override
-        public void sendMessage(PutResponse message) {}
-
-        @Override
-        public void close(Status status, Metadata trailers) {}
-
-        @Override
-        public boolean isCancelled() {
-            return false;
-        }
-
-        @Override
-        public MethodDescriptor<PutRequest, PutResponse> getMethodDescriptor() {
-            return KVGrpc.getPutMethod();
-        }
     }
 
     /** Stores the spans, and responds immediately or when {@link #answer} is called. */
