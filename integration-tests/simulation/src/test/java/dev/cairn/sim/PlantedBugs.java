@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 /** The typical mistakes, one at a time. Each one changes the input or the output of the real code. */
 enum PlantedBugs {
     /** A restarted member has lost its vote. */
-    VOTE_NOT_PERSISTED(369, () -> new PlantedBug() {
+    VOTE_NOT_PERSISTED(377, "election safety", () -> new PlantedBug() {
         @Override
         HardState onRestart(HardState found) {
             return new HardState(found.term(), 0, found.commit());
@@ -22,7 +22,7 @@ enum PlantedBugs {
     }),
 
     /** A restarted member has lost its term and its vote. */
-    HARD_STATE_LOST(1, () -> new PlantedBug() {
+    HARD_STATE_LOST(1, "cannot follow HardState", () -> new PlantedBug() {
         @Override
         HardState onRestart(HardState found) {
             return new HardState(0, 0, found.commit());
@@ -30,7 +30,7 @@ enum PlantedBugs {
     }),
 
     /** A leader commits an entry of an older term because a majority has it (figure 8 of the paper). */
-    OLD_TERM_COMMITTED_BY_COUNTING(550, () -> new PlantedBug() {
+    OLD_TERM_COMMITTED_BY_COUNTING(561, "leader completeness", () -> new PlantedBug() {
         private final TreeMap<Long, TreeMap<Long, Long>> matchOfTerm = new TreeMap<>();
         private final TreeSet<Long> members = new TreeSet<>();
 
@@ -66,7 +66,7 @@ enum PlantedBugs {
     }),
 
     /** A leader answers linearizable reads from its own store, without confirming that it is still the leader. */
-    STALE_READ_INDEX(9, () -> new PlantedBug() {
+    STALE_READ_INDEX(33, "not linearizable", () -> new PlantedBug() {
         @Override
         boolean readsWithoutQuorum() {
             return true;
@@ -74,7 +74,7 @@ enum PlantedBugs {
     }),
 
     /** Appended entries are acknowledged before they are durable. */
-    ACKNOWLEDGED_BEFORE_SYNC(1, () -> new PlantedBug() {
+    ACKNOWLEDGED_BEFORE_SYNC(1, "acknowledged entries are missing", () -> new PlantedBug() {
         @Override
         boolean disksLie() {
             return true;
@@ -82,7 +82,7 @@ enum PlantedBugs {
     }),
 
     /** When an entry is replaced, the entries after it remain in the log. */
-    LOG_NOT_TRUNCATED(321, () -> new PlantedBug() {
+    LOG_NOT_TRUNCATED(569, "log matching", () -> new PlantedBug() {
         @Override
         boolean keepsReplacedEntries() {
             return true;
@@ -90,7 +90,7 @@ enum PlantedBugs {
     }),
 
     /** The applied index is durable, but the last changes are not. */
-    APPLIED_INDEX_AHEAD(9, () -> new PlantedBug() {
+    APPLIED_INDEX_AHEAD(18, "state machine safety", () -> new PlantedBug() {
         @Override
         MvccStore onStore(MvccStore found, long commit, Supplier<MvccStore> reopen) {
             AppliedState applied = found.appliedState();
@@ -104,7 +104,7 @@ enum PlantedBugs {
     }),
 
     /** A member votes for a candidate whose log is outdated. */
-    OUTDATED_CANDIDATE_ELECTED(6, () -> new PlantedBug() {
+    OUTDATED_CANDIDATE_ELECTED(9, "leader completeness", () -> new PlantedBug() {
         @Override
         List<Message> onReceive(long to, Message message) {
             boolean asks = message.type() == MessageType.VOTE || message.type() == MessageType.PRE_VOTE;
@@ -118,7 +118,7 @@ enum PlantedBugs {
     }),
 
     /** A member votes twice in one term. */
-    DOUBLE_VOTE(7, () -> new PlantedBug() {
+    DOUBLE_VOTE(7, "election safety", () -> new PlantedBug() {
         @Override
         List<Message> onSend(long from, Message message) {
             boolean refuses = message.type() == MessageType.VOTE_RESP && message.reject();
@@ -127,7 +127,7 @@ enum PlantedBugs {
     }),
 
     /** A membership change takes effect before it is committed. */
-    CONFIGURATION_BEFORE_COMMIT(6, () -> new PlantedBug() {
+    CONFIGURATION_BEFORE_COMMIT(9, "agreement", () -> new PlantedBug() {
         @Override
         boolean reconfiguresEarly() {
             return true;
@@ -135,7 +135,7 @@ enum PlantedBugs {
     }),
 
     /** A leader that was paused ends leases that its successor has renewed. */
-    LEASE_ENDED_BY_DEPOSED_LEADER(6, () -> new PlantedBug() {
+    LEASE_ENDED_BY_DEPOSED_LEADER(6, "not linearizable", () -> new PlantedBug() {
         @Override
         boolean endsLeasesUnconfirmed() {
             return true;
@@ -143,16 +143,26 @@ enum PlantedBugs {
     });
 
     private final long knownSeed;
+    private final String check;
     private final Supplier<PlantedBug> maker;
 
-    /** @param knownSeed a seed with which the bug is found */
-    PlantedBugs(long knownSeed, Supplier<PlantedBug> maker) {
+    /**
+     * @param knownSeed a seed with which the bug is found
+     * @param check a part of the message of the check that is meant to find the bug
+     */
+    PlantedBugs(long knownSeed, String check, Supplier<PlantedBug> maker) {
         this.knownSeed = knownSeed;
+        this.check = check;
         this.maker = maker;
     }
 
     long knownSeed() {
         return knownSeed;
+    }
+
+    /** Whether the failure comes from the check that is meant to find this bug. */
+    boolean isFoundBy(String failure) {
+        return failure.contains(check);
     }
 
     /** Whether the bug is searched for with {@link Options#storm}: it depends on elections rather than on time. */

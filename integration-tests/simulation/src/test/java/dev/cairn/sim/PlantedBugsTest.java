@@ -1,17 +1,20 @@
 package dev.cairn.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.cairn.testing.Seed;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Goal: the simulator finds the bugs that it was written for.
  *
- * <p>Method: each planted bug is simulated with increasing seeds, most of them with constant elections, until a run
- * fails. {@code -Dcairn.bug=<name> -Dcairn.seed=<seed>} repeats a single run. By default the search begins at the seed
+ * <p>Method: each planted bug is simulated with increasing seeds, most of them with constant elections, until the check
+ * that is meant for it fails. Other failures do not count, and the same seed must succeed without the bug.
+ *
+ * <p>{@code -Dcairn.bug=<name> -Dcairn.seed=<seed>} repeats a single run. By default the search begins at the seed
  * that is known to fail. A change of the core or the loops may change that seed; then {@code -Dcairn.bugs.all=true}
  * searches from seed 1 to find the new one.
  */
@@ -20,32 +23,24 @@ class PlantedBugsTest {
 
     @ParameterizedTest
     @EnumSource(PlantedBugs.class)
-    void shouldFindTheBug(PlantedBugs planted) {
-        String only = System.getProperty("cairn.bug");
-        if (only != null && !only.equals(planted.name())) {
-            return;
-        }
-        Long given = Long.getLong("cairn.seed");
-        long first = given != null ? given : Boolean.getBoolean("cairn.bugs.all") ? 1 : planted.knownSeed();
-        long last = given != null ? given : first + SEEDS_MAX;
+    void shouldFindTheBugByItsCheck(PlantedBugs planted) {
+        assumeTrue(System.getProperty("cairn.bug", planted.name()).equals(planted.name()), "not selected");
+        long first = Seed.isGiven() ? Seed.choose() : Boolean.getBoolean("cairn.bugs.all") ? 1 : planted.knownSeed();
+        long last = Seed.isGiven() ? first : first + SEEDS_MAX;
+        String other = "none";
         for (long seed = first; seed <= last; seed++) {
-            String finding = run(seed, planted.bug(), planted.inStorms());
-            if (finding != null) {
-                System.out.println(planted + ": seed " + seed + ", " + finding);
+            String failure = run(seed, planted.bug(), planted.inStorms());
+            if (failure != null && planted.isFoundBy(failure)) {
+                System.out.println(planted + ": seed " + seed + ", " + failure);
+                assertThat(run(seed, PlantedBug.NONE, planted.inStorms()))
+                        .as("seed %s without the bug", seed)
+                        .isNull();
                 return;
             }
+            other = failure == null ? other : failure;
         }
-        throw new AssertionError(planted + " was not found with seeds " + first + " to " + last);
-    }
-
-    /** The seeds that find a bug must succeed without it. */
-    @Test
-    void shouldFindNothingWhereNothingIs() {
-        for (PlantedBugs planted : PlantedBugs.values()) {
-            assertThat(run(planted.knownSeed(), PlantedBug.NONE, planted.inStorms()))
-                    .as("seed %s without %s", planted.knownSeed(), planted)
-                    .isNull();
-        }
+        throw new AssertionError(
+                planted + " was not found with seeds " + first + " to " + last + "; last other failure: " + other);
     }
 
     /** @return the failure, in one line; null if the run succeeded */
