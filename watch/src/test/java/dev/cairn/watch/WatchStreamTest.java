@@ -26,6 +26,7 @@ class WatchStreamTest {
     private WatchHub hub = new WatchHub(log, WatchOptions.defaults(), new FixedHeaders(), bound -> 0, () -> {});
     private ManualOutput output = new ManualOutput();
     private WatchStream stream = hub.open(output);
+    private int wakeUps;
 
     @Test
     void shouldChooseIdsFromZeroAndSkipUsedOnes() {
@@ -402,7 +403,7 @@ class WatchStreamTest {
     }
 
     @Test
-    void shouldNotAcceptRequestsWithoutRoomForAnswers() {
+    void shouldNotAcceptRequestsWithoutRoomForResponses() {
         output.setWindow(0);
         for (int i = 0; i < 16; i++) {
             assertThat(stream.acceptsRequests()).isTrue();
@@ -494,10 +495,130 @@ class WatchStreamTest {
                 .isInstanceOf(IllegalStateException.class);
     }
 
+    @Test
+    void shouldSendProgressWhenAVisibleRevisionOfOtherKeysIsPublished() {
+        create(request -> request);
+        List<Event> visible = log.write(List.of(Change.put("z", "1")));
+        assertThat(askProgress()).isEmpty();
+        hub.onEvents(2, visible);
+        assertThat(only(run()).getHeader().getRevision()).isEqualTo(2);
+
+        log.write(List.of(Change.put("z", "2")));
+        assertThat(askProgress()).isEmpty();
+        hub.onRestore();
+        assertThat(only(run()).getHeader().getRevision()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldHoldProgressBackUntilAWatcherThatFellBehindHasItsEvents() {
+        create(request -> request);
+        log.write(List.of(Change.put("a", "1")));
+        assertThat(askProgress()).isEmpty();
+        hub.onRestore();
+        assertThat(runExecutor()).isEmpty();
+        assertThat(run()).extracting(WatchResponse::getWatchId).containsExactly(0L, -1L);
+    }
+
+    @Test
+    void shouldYieldTheExecutorAndContinueWhenManyResponsesArePending() {
+        for (int i = 0; i < 300; i++) {
+            create(request -> request);
+        }
+        put("a", "1");
+        output.runTask();
+        assertThat(output.take()).hasSize(256);
+        assertThat(run()).hasSize(44);
+        assertThat(hub.eventsSent()).isEqualTo(300);
+    }
+
+    @Test
+    void shouldResumeAParkedWatcherWhenTheOneThatUsedTheBudgetIsCanceled() {
+        reopen(withSmallLimits());
+        create(request -> request);
+        create(request -> request.setKey(utf8("b")));
+        output.setWindow(0);
+        put("a", "x".repeat(5000));
+        put("b", "1");
+        assertThat(hub.slowWatchers()).isOne();
+        assertThat(hub.bytesPending()).isBetween(5000L, 6000L);
+        cancel(0);
+        assertThat(wakeUps).isOne();
+        ready();
+        assertThat(keys(run())).containsExactly("b");
+    }
+
+    @Test
+    void shouldServeAWatcherThatIsALittleBehindBeforeOneThatIsFarBehind() {
+        reopen(withSmallLimits());
+        for (int i = 0; i < 200; i++) {
+            put(i == 195 ? "b" : "z", "1");
+        }
+        create(request -> request.setStartRevision(2));
+        create(request -> request.setKey(utf8("b")).setStartRevision(197));
+        assertThat(wakeUps).isEqualTo(2);
+        hub.doWork(0);
+        hub.doWork(0);
+        assertThat(keys(runExecutor())).containsExactly("b");
+    }
+
+    @Test
+    void shouldStopReadingTheLogForACanceledWatcher() {
+        reopen(withSmallLimits());
+        for (int i = 0; i < 200; i++) {
+            put("z", "1");
+        }
+        create(request -> request.setStartRevision(2));
+        hub.doWork(0);
+        cancel(0);
+        long reads = log.reads();
+        run();
+        assertThat(log.reads()).isEqualTo(reads);
+    }
+
+    @Test
+    void shouldSendOnlyTheWatchedKeysOfALongRevision() {
+        List<Change> changes = new ArrayList<>();
+        for (int i = 0; i < 7; i++) {
+            changes.add(Change.put("a" + i, "x".repeat(1 << 20)));
+            changes.add(Change.put("z" + i, "1"));
+        }
+        write(changes);
+        create(request -> request.setRangeEnd(utf8("b")).setStartRevision(2));
+        assertThat(keys(run())).containsExactly("a0", "a1", "a2", "a3", "a4", "a5", "a6");
+    }
+
+    @Test
+    void shouldCountPreviousValuesTowardsTheSizeOfAResponse() {
+        put("a", "x".repeat(200 << 10));
+        create(request -> request.setPrevKv(true));
+        output.setWindow(0);
+        for (int i = 0; i < 4; i++) {
+            put("a", "x".repeat(200 << 10));
+        }
+        ready();
+        assertThat(run()).extracting(WatchResponse::getEventsCount).containsExactly(2, 2);
+    }
+
+    @Test
+    void shouldBoundPendingProgressResponses() {
+        create(request -> request);
+        output.setWindow(0);
+        for (int i = 0; i < 16; i++) {
+            assertThat(stream.acceptsRequests()).isTrue();
+            stream.onRequest(progressRequest());
+        }
+        assertThat(stream.acceptsRequests()).isFalse();
+    }
+
     // Helpers that act as clients, store and threads.
 
+    /** A stream may hold 4 KiB, a pass over the log reads one event, and one event stays in memory. */
+    private static WatchOptions withSmallLimits() {
+        return new WatchOptions(Long.MAX_VALUE / 4, 1 << 20, 1 << 20, 1000, 4096, 1 << 20, 1, 1 << 20, 1, 1 << 20);
+    }
+
     private void reopen(WatchOptions options) {
-        hub = new WatchHub(log, options, new FixedHeaders(), bound -> 0, () -> {});
+        hub = new WatchHub(log, options, new FixedHeaders(), bound -> 0, () -> wakeUps++);
         output = new ManualOutput();
         stream = hub.open(output);
     }
@@ -523,6 +644,11 @@ class WatchStreamTest {
 
     private List<WatchResponse> tick(long nowNanos) {
         hub.doWork(nowNanos);
+        return runExecutor();
+    }
+
+    /** Runs the stream's tasks, but not the catch-up thread. */
+    private List<WatchResponse> runExecutor() {
         while (output.runTask()) {
             // Run all tasks.
         }
