@@ -102,13 +102,14 @@ public final class RequestAuthorizer {
             case ADMIN -> snapshot.refusalUnlessRoot(who);
             case OWN_USER -> {
                 AuthError refusal = snapshot.refusalUnlessRoot(who);
-                boolean own = ((AuthUserGetRequest) request).getName().equals(who.username());
-                yield own ? null : refusal;
+                boolean concernsCaller =
+                        ((AuthUserGetRequest) request).getName().equals(who.username());
+                yield concernsCaller ? null : refusal;
             }
             case OWN_ROLE -> {
                 AuthError refusal = snapshot.refusalUnlessRoot(who);
-                boolean own = snapshot.hasRole(who.username(), ((AuthRoleGetRequest) request).getRole());
-                yield own ? null : refusal;
+                boolean concernsCaller = snapshot.hasRole(who.username(), ((AuthRoleGetRequest) request).getRole());
+                yield concernsCaller ? null : refusal;
             }
             case ALARM ->
                 ((AlarmRequest) request).getAction() == AlarmRequest.AlarmAction.GET

@@ -52,7 +52,7 @@ class AuthStoreTest {
     }
 
     @Test
-    void shouldBeginDisabledAtRevisionOne() throws AuthException {
+    void shouldStartDisabledAtRevisionOne() throws AuthException {
         assertThat(store.snapshot().isEnabled()).isFalse();
         assertThat(store.snapshot().revision()).isEqualTo(1);
         assertThat(rows(Table.AUTH)).isEmpty();

@@ -99,7 +99,7 @@ class ReportTest {
     }
 
     @Test
-    void shouldMergeSittings(@TempDir Path directory) throws IOException {
+    void shouldMergeTheResultsOfSeparateRuns(@TempDir Path directory) throws IOException {
         Report report = new Report(directory.resolve("new"));
         assertThat(report.earlier().names()).isEmpty();
         Results first = results();

@@ -443,14 +443,14 @@ public final class Lessor implements LeaseAttachments {
      */
     public TimeToLive timeToLive(long id, long nowNanos) throws LeaseException {
         Lease lease = leases.get(id);
-        TimeToLive answer = lease == null
+        TimeToLive timeToLive = lease == null
                 ? TimeToLive.UNKNOWN
                 : new TimeToLive((lease.expiry() - elapsed(nowNanos)) / SECOND, lease.ttlSeconds);
         // Checked last: an expiry is meaningless if the lessor ceased to be primary before it was read.
         if (!isCertainlyPrimary(nowNanos)) {
             throw new LeaseException(LeaseException.Reason.NOT_PRIMARY);
         }
-        return answer;
+        return timeToLive;
     }
 
     /**
@@ -578,7 +578,7 @@ public final class Lessor implements LeaseAttachments {
         while (!scan.done) {
             // In pieces, so that the lock is never held while a million leases are examined.
             synchronized (lock) {
-                scan.lookAtSome();
+                scan.examineBatch();
             }
         }
         return scan.revocations + scan.checkpoints;
@@ -610,7 +610,7 @@ public final class Lessor implements LeaseAttachments {
             this.now = now;
         }
 
-        void lookAtSome() {
+        void examineBatch() {
             ExpiryWheel wheel = Lessor.this.wheel;
             for (int i = 0; i < LEASES_PER_LOCK && !done; i++) {
                 Lease lease = wheel == null ? null : wheel.poll(now);

@@ -27,7 +27,7 @@ class ExpiryWheelTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 63, 64, 65, 4095, 4096, 4097, 262_143, 262_144, 1L << 30, 1L << 34, 1L << 35})
-    void shouldHandOutLeaseAtItsTickAndNotBefore(long tick) {
+    void shouldReturnALeaseAtItsTickAndNotBefore(long tick) {
         for (long start : new long[] {0, 1, 62, 63, 64, 4095, 123_456_789}) {
             ExpiryWheel wheel = new ExpiryWheel(start << SHIFT);
             Lease lease = new Lease(1, 1, 0);
@@ -47,7 +47,7 @@ class ExpiryWheelTest {
     }
 
     @Test
-    void shouldHandOutAtOnceWhatIsFiledForThePast() {
+    void shouldReturnOverdueLeasesAtOnce() {
         ExpiryWheel wheel = new ExpiryWheel(100L << SHIFT);
         Lease lease = new Lease(1, 1, 0);
         wheel.file(lease, 3);

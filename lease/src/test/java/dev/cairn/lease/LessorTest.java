@@ -38,7 +38,7 @@ class LessorTest {
     }
 
     @Test
-    void shouldTakeLeastTtlFromElectionTicks() {
+    void shouldDeriveTheMinimumTtlFromTheElectionTimeout() {
         assertThat(LessorOptions.forElection(10, 100).minTtlSeconds()).isEqualTo(2);
         assertThat(LessorOptions.forElection(50, 100).minTtlSeconds()).isEqualTo(8);
         // 7.5 ticks are rounded down to 7.
@@ -245,7 +245,7 @@ class LessorTest {
     }
 
     @Test
-    void shouldOfferExpiredLeaseAndOfferItAgainWhileItIsThere() throws LeaseException {
+    void shouldOfferAnExpiredLeaseUntilItIsRevoked() throws LeaseException {
         lessor.promote(at(0), 0);
         lessor.grant(1, 5, at(0));
         lessor.grant(2, 60, at(0));

@@ -67,7 +67,7 @@ class PeerTransportTest {
     }
 
     @Test
-    void shouldKeepTheOrderOfAppendsWhileOthersPass() {
+    void shouldKeepTheOrderOfAppendsAmongOtherMessages() {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B)) {
             connect(a, b);
@@ -356,7 +356,7 @@ class PeerTransportTest {
     }
 
     @Test
-    void shouldSpeakTls() throws Exception {
+    void shouldConnectOverTls() throws Exception {
         SslContext server;
         SslContext client;
         try (InputStream cert = resource("cert.pem");
@@ -495,7 +495,7 @@ class PeerTransportTest {
     }
 
     @Test
-    void shouldRefuseMoreSnapshotsThanMayWait() {
+    void shouldRefuseSnapshotsBeyondTheQueueLimit() {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B)) {
             connect(a, b);

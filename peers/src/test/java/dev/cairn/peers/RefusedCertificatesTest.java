@@ -57,7 +57,7 @@ class RefusedCertificatesTest {
     }
 
     @Test
-    void shouldTryAgainSoon() {
+    void shouldRetryAfterAShortPause() {
         refused.failed(url, alert("bad_certificate"));
         // Failures of concurrent attempts do not extend the pause.
         refused.failed(url, alert("bad_certificate"));

@@ -141,7 +141,7 @@ class StreamFormatTest {
     }
 
     @Test
-    void shouldWaitAtTheLimitItself() throws Exception {
+    void shouldWaitForAMessageOfExactlyTheMaximumSize() throws Exception {
         assertThat(decodeHex(StreamKind.MESSAGE, "0000000020000000")).isEmpty();
     }
 

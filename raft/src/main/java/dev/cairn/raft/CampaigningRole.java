@@ -12,7 +12,7 @@ sealed interface CampaigningRole extends Role permits PreCandidateRole, Candidat
     Ballot ballot();
 
     /** The type of the vote responses that count. */
-    MessageType answerType();
+    MessageType responseType();
 
     /** Called when a quorum has granted its votes, and again for each later response while that quorum holds. */
     void won(RaftMachine machine);
@@ -35,7 +35,7 @@ sealed interface CampaigningRole extends Role permits PreCandidateRole, Candidat
             }
             case VOTE_RESP, PRE_VOTE_RESP -> {
                 // A candidate can still receive late pre-vote responses. They are not votes in this term.
-                if (message.type() == answerType()) {
+                if (message.type() == responseType()) {
                     count(machine, message);
                 }
                 yield StepOutcome.ACCEPTED;
@@ -64,12 +64,12 @@ sealed interface CampaigningRole extends Role permits PreCandidateRole, Candidat
         };
     }
 
-    private void count(RaftMachine machine, Message answer) {
-        machine.eventLog().votePolled(answer.type(), answer.from(), !answer.reject(), machine.term());
-        ballot().record(answer.from(), !answer.reject());
+    private void count(RaftMachine machine, Message response) {
+        machine.eventLog().votePolled(response.type(), response.from(), !response.reject(), machine.term());
+        ballot().record(response.from(), !response.reject());
         machine.eventLog()
                 .votesCounted(
-                        answer.type(),
+                        response.type(),
                         ballot().grantedCount(machine.configuration()),
                         ballot().rejectedCount(machine.configuration()));
         switch (ballot().result(machine.configuration())) {

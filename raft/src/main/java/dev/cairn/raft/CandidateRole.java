@@ -25,7 +25,7 @@ final class CandidateRole implements CampaigningRole {
     }
 
     @Override
-    public MessageType answerType() {
+    public MessageType responseType() {
         return MessageType.VOTE_RESP;
     }
 

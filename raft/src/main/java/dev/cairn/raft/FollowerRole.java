@@ -139,16 +139,16 @@ final class FollowerRole implements Role {
 
     private static void handleAppend(RaftMachine machine, Message append) {
         RaftLog log = machine.log();
-        Message.Builder answer = machine.answer(MessageType.APP_RESP, append);
+        Message.Builder response = machine.responseTo(MessageType.APP_RESP, append);
         if (append.index() < log.committed()) {
             // An old message. Committed entries match the log of every leader, so the commit index is the better
             // response.
-            machine.outbox().add(answer.index(log.committed()).build());
+            machine.outbox().add(response.index(log.committed()).build());
             return;
         }
         if (log.maybeAppend(append.logTerm(), append.index(), append.entries(), append.commit())) {
             long last = append.index() + append.entries().size();
-            machine.outbox().add(answer.index(last).build());
+            machine.outbox().add(response.index(last).build());
             return;
         }
         machine.eventLog().appendRejected(append, log.termOrZero(append.index()));
@@ -156,7 +156,7 @@ final class FollowerRole implements Role {
         // higher term in this log therefore cannot match, and the hint can skip a whole term in one round trip.
         LogPosition hint = log.findConflictByTerm(Math.min(append.index(), log.lastIndex()), append.logTerm());
         machine.outbox()
-                .add(answer.log(hint.term(), append.index())
+                .add(response.log(hint.term(), append.index())
                         .reject(true)
                         .rejectHint(hint.index())
                         .build());
@@ -165,7 +165,7 @@ final class FollowerRole implements Role {
     private static void handleHeartbeat(RaftMachine machine, Message heartbeat) {
         machine.log().commitTo(heartbeat.commit());
         machine.outbox()
-                .add(machine.answer(MessageType.HEARTBEAT_RESP, heartbeat)
+                .add(machine.responseTo(MessageType.HEARTBEAT_RESP, heartbeat)
                         .context(heartbeat.context())
                         .build());
     }
@@ -174,13 +174,13 @@ final class FollowerRole implements Role {
         Snapshot given = message.snapshot();
         Snapshot snapshot = given == null ? Snapshot.EMPTY : given;
         RaftLog log = machine.log();
-        Message.Builder answer = machine.answer(MessageType.APP_RESP, message);
+        Message.Builder response = machine.responseTo(MessageType.APP_RESP, message);
         if (restore(machine, snapshot)) {
             machine.eventLog().snapshotRestored(log.committed(), snapshot.metadata());
-            machine.outbox().add(answer.index(log.lastIndex()).build());
+            machine.outbox().add(response.index(log.lastIndex()).build());
         } else {
             machine.eventLog().snapshotIgnored(log.committed(), snapshot.metadata());
-            machine.outbox().add(answer.index(log.committed()).build());
+            machine.outbox().add(response.index(log.committed()).build());
         }
     }
 

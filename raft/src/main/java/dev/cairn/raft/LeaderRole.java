@@ -48,7 +48,7 @@ final class LeaderRole implements Role {
         this.replicator = new Replicator(config, term, machine.log(), machine.outbox(), machine.eventLog(), tracker);
         long lastIndex = machine.log().lastIndex();
         this.pendingConfIndex = lastIndex;
-        tracker.follow(machine.configuration(), IdSet.EMPTY, lastIndex + 1, false);
+        tracker.reconfigure(machine.configuration(), IdSet.EMPTY, lastIndex + 1, false);
         Progress self = tracker.get(machine.id());
         if (self == null) {
             throw new IllegalStateException("leader is not in configuration " + machine.configuration());
@@ -153,7 +153,7 @@ final class LeaderRole implements Role {
                     appendAccepted(machine, message, progress);
                 }
             }
-            case HEARTBEAT_RESP -> heartbeatAnswered(machine, message, progress);
+            case HEARTBEAT_RESP -> onHeartbeatResponse(machine, message, progress);
             default -> transferTo(machine, message.from(), progress);
         }
     }
@@ -325,7 +325,7 @@ final class LeaderRole implements Role {
         return machine.log().maybeCommit(term, tracker.committedIndex());
     }
 
-    private void heartbeatAnswered(RaftMachine machine, Message response, Progress progress) {
+    private void onHeartbeatResponse(RaftMachine machine, Message response, Progress progress) {
         progress.recentActive(true);
         progress.unpause();
         // A member in probe state gets an append message even if it has all entries: its response ends probing.
@@ -382,7 +382,7 @@ final class LeaderRole implements Role {
     void configurationChanged(RaftMachine machine, IdSet renewed) {
         Configuration configuration = machine.configuration();
         RaftLog log = machine.log();
-        tracker.follow(configuration, renewed, Math.max(log.lastIndex(), 1), true);
+        tracker.reconfigure(configuration, renewed, Math.max(log.lastIndex(), 1), true);
         if (!configuration.isVoter(machine.id())) {
             if (machine.config().stepDownOnRemoval()) {
                 machine.becomeFollower(term, Message.NONE);

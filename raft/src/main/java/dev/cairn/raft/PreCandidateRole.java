@@ -20,7 +20,7 @@ final class PreCandidateRole implements CampaigningRole {
     }
 
     @Override
-    public MessageType answerType() {
+    public MessageType responseType() {
         return MessageType.PRE_VOTE_RESP;
     }
 

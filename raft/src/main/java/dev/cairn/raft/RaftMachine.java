@@ -157,7 +157,7 @@ final class RaftMachine {
     }
 
     /** A builder for a response in the current term. */
-    Message.Builder answer(MessageType type, Message request) {
+    Message.Builder responseTo(MessageType type, Message request) {
         return Message.builder(type).to(request.from()).from(id()).term(term);
     }
 
@@ -303,18 +303,18 @@ final class RaftMachine {
     /** Starts a campaign and requests votes from all voters. */
     void campaign(CampaignKind kind) {
         MessageType request;
-        MessageType ownAnswer;
+        MessageType selfVoteType;
         long campaignTerm;
         if (kind == CampaignKind.PRE_ELECTION) {
             becomePreCandidate();
             request = MessageType.PRE_VOTE;
-            ownAnswer = MessageType.PRE_VOTE_RESP;
+            selfVoteType = MessageType.PRE_VOTE_RESP;
             // The term of the election that would follow.
             campaignTerm = term + 1;
         } else {
             becomeCandidate();
             request = MessageType.VOTE;
-            ownAnswer = MessageType.VOTE_RESP;
+            selfVoteType = MessageType.VOTE_RESP;
             campaignTerm = term;
         }
         ByteString context = kind == CampaignKind.TRANSFER ? CampaignKind.TRANSFER_CONTEXT : ByteString.EMPTY;
@@ -324,7 +324,7 @@ final class RaftMachine {
             long voter = voters.get(i);
             if (voter == id()) {
                 // The node's own vote counts once it is durable, which is when this response is delivered.
-                outbox.add(Message.builder(ownAnswer)
+                outbox.add(Message.builder(selfVoteType)
                         .to(voter)
                         .from(voter)
                         .term(campaignTerm)
@@ -410,7 +410,7 @@ final class RaftMachine {
                     // The sender is a deposed leader, or the current leader of a term lower than ours: we campaigned in
                     // vain, and the other members ignore us. The term in this response makes it step down; otherwise we
                     // could never rejoin. Without these options, our vote requests have the same effect.
-                    outbox.add(answer(MessageType.APP_RESP, message).build());
+                    outbox.add(responseTo(MessageType.APP_RESP, message).build());
                 } else {
                     eventLog.lowerTerm(message, term);
                 }
@@ -419,8 +419,9 @@ final class RaftMachine {
                 // Makes the sender raise its term. If members stayed at different terms, possibly no candidate could
                 // win.
                 eventLog.voteRejected(message, log.last(), vote, term);
-                outbox.add(
-                        answer(MessageType.PRE_VOTE_RESP, message).reject(true).build());
+                outbox.add(responseTo(MessageType.PRE_VOTE_RESP, message)
+                        .reject(true)
+                        .build());
             }
             case STORAGE_APPEND_RESP -> {
                 if (message.index() != 0) {
@@ -442,19 +443,20 @@ final class RaftMachine {
                 || request.type() == MessageType.PRE_VOTE && request.term() > term;
         LogPosition last = log.last();
         LogPosition candidate = new LogPosition(request.logTerm(), request.index());
-        MessageType answerType = request.type() == MessageType.VOTE ? MessageType.VOTE_RESP : MessageType.PRE_VOTE_RESP;
+        MessageType responseType =
+                request.type() == MessageType.VOTE ? MessageType.VOTE_RESP : MessageType.PRE_VOTE_RESP;
         // Learners vote, too: a candidate that asks a learner has a newer configuration, in which it is a voter.
         if (canVote && candidate.isUpToDateWith(last)) {
             eventLog.voteCast(request, last, vote, term);
             // The response carries the term of the request. For a pre-vote, that is a later term.
-            outbox.add(answer(answerType, request).term(request.term()).build());
+            outbox.add(responseTo(responseType, request).term(request.term()).build());
             if (request.type() == MessageType.VOTE) {
                 electionElapsedTicks = 0;
                 vote = request.from();
             }
         } else {
             eventLog.voteRejected(request, last, vote, term);
-            outbox.add(answer(answerType, request).reject(true).build());
+            outbox.add(responseTo(responseType, request).reject(true).build());
         }
     }
 

@@ -26,7 +26,7 @@ final class ConfChangeScenario {
                 default -> throw new IllegalArgumentException("unknown command " + command.name());
             };
             configuration = change.configuration();
-            tracker.follow(configuration, change.renewed(), Math.max(lastIndex, 1), true);
+            tracker.reconfigure(configuration, change.renewed(), Math.max(lastIndex, 1), true);
         } catch (ConfigurationException e) {
             return e.getMessage() + "\n";
         } finally {

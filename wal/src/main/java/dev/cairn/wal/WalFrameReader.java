@@ -134,9 +134,9 @@ final class WalFrameReader {
             return false;
         }
         int headerBytes = data.position() - at;
-        byte[] own = new byte[(int) recordBytes - headerBytes];
-        readFully(ByteBuffer.wrap(own), start + headerBytes);
-        data.set(own, 0, own.length);
+        byte[] copy = new byte[(int) recordBytes - headerBytes];
+        readFully(ByteBuffer.wrap(copy), start + headerBytes);
+        data.set(copy, 0, copy.length);
         return true;
     }
 

@@ -73,7 +73,7 @@ class WalFailureTest {
     }
 
     @Test
-    void shouldNotFailWhenOnlyTheHelperFails() throws IOException {
+    void shouldNotFailWhenOnlyPreallocationFails() throws IOException {
         // Zeros ahead of the log only make it faster.
         WalWriter writer = WalWriter.create(temp.resolve("wal"), Logs.METADATA, options.withSegmentBytes(4 << 20));
         disk.bytesLeft = 3000;

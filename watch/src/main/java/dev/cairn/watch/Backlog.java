@@ -403,8 +403,8 @@ final class Backlog {
                     // fence moves.
                     continue;
                 }
-                if (watcher.state == State.COMPACTED && !watcher.compactionTold) {
-                    watcher.compactionTold = true;
+                if (watcher.state == State.COMPACTED && !watcher.compactionSent) {
+                    watcher.compactionSent = true;
                     return new Turn(watcher, Kind.COMPACTED, watcher.compactRevision);
                 }
                 if (watcher.progressDue) {
@@ -483,7 +483,7 @@ final class Backlog {
                     return Delivery.BEHIND;
                 }
                 Slot first = watcher.pending == null ? null : watcher.pending.peekFirst();
-                if ((first != null && first.event.revision() <= revision) || (!hasAll && !watcher.compactionTold)) {
+                if ((first != null && first.event.revision() <= revision) || (!hasAll && !watcher.compactionSent)) {
                     delivery = Delivery.PENDING;
                 }
             }
@@ -500,7 +500,7 @@ final class Backlog {
     }
 
     /** Queues a progress response for the watcher, unless it lags, has not started, or has events to send anyway. */
-    void askProgress(Watcher watcher, long published) {
+    void queueProgress(Watcher watcher, long published) {
         synchronized (lock) {
             if (watcher.state == State.LIVE && watcher.startRevision <= published && !hasPending(watcher)) {
                 watcher.progressDue = true;
@@ -687,7 +687,7 @@ final class Backlog {
     private void enqueue(Watcher watcher) {
         boolean hasWork = hasPending(watcher)
                 || watcher.progressDue
-                || (watcher.state == State.COMPACTED && !watcher.compactionTold);
+                || (watcher.state == State.COMPACTED && !watcher.compactionSent);
         if (hasWork && !watcher.queued && watcher.state != State.GONE) {
             watcher.queued = true;
             queue.addLast(watcher);

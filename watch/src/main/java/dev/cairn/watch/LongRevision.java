@@ -18,7 +18,7 @@ final class LongRevision {
     private static final int PART_BYTES = 64 << 10;
 
     /** The maximum number of events examined for one part, whether or not the watcher wants them. */
-    private static final int PART_EVENTS_SEEN = 4096;
+    private static final int PART_EVENTS_SCANNED = 4096;
 
     /** The memory that a waiting part takes. */
     private static final int PART_COST_BYTES = 96;
@@ -31,7 +31,7 @@ final class LongRevision {
 
     // The part that is being measured.
     private @Nullable Revision begin;
-    private int seen;
+    private int scanned;
     private int events;
     private int bytes;
 
@@ -54,14 +54,14 @@ final class LongRevision {
         if (begin == null) {
             begin = event.revision();
         }
-        seen++;
+        scanned++;
         SharedEvent shared = new SharedEvent(event);
         if (isWanted(shared)) {
             first = first == null ? event : first;
             events++;
             bytes += watcher.wantsPrevious ? previousValues.size(shared) : shared.size(0);
         }
-        if (bytes >= PART_BYTES || seen == PART_EVENTS_SEEN) {
+        if (bytes >= PART_BYTES || scanned == PART_EVENTS_SCANNED) {
             endPart();
         }
     }
@@ -73,11 +73,11 @@ final class LongRevision {
     private void endPart() {
         Revision from = begin;
         if (from != null && events > 0) {
-            int count = seen;
+            int count = scanned;
             parts.add(new ResponsePart(events, bytes, () -> read(from, count)));
         }
         begin = null;
-        seen = 0;
+        scanned = 0;
         events = 0;
         bytes = 0;
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * All watchers of one client's stream. Confined to the executor of its {@link WatchOutput}: every public method is
  * called there, one at a time, and none from inside a call to the output.
  *
- * <p>When the transport is ready, responses are built in this order: the rest of a split response, answers to requests,
+ * <p>When the transport is ready, responses are built in this order: the rest of a split response, control responses,
  * requested progress responses, then the events of one watcher after another. So a watcher's created response precedes
  * its events, no response for a watcher follows its canceled response, and each watcher's events are sent in order.
  */
@@ -30,8 +30,8 @@ public final class WatchStream {
 
     private static final long NO_TICK = Long.MAX_VALUE;
 
-    /** The maximum number of answers that wait for the transport. */
-    private static final int ANSWERS_MAX = 16;
+    /** The maximum number of control and progress responses that wait for the transport. */
+    private static final int CONTROL_RESPONSES_MAX = 16;
 
     /** The maximum number of responses in one drain, so that other streams of the same executor get their turn. */
     private static final int RESPONSES_PER_DRAIN_MAX = 256;
@@ -62,8 +62,8 @@ public final class WatchStream {
     /** The rest of a response that was split. Bounded by that response. */
     private final ArrayDeque<EncodedResponse> fragments = new ArrayDeque<>();
 
-    /** Answers to requests. Together with {@link #progress} at most {@link #ANSWERS_MAX}. */
-    private final ArrayDeque<EncodedResponse> answers = new ArrayDeque<>();
+    /** Responses to create and cancel requests. With {@link #progress} at most {@link #CONTROL_RESPONSES_MAX}. */
+    private final ArrayDeque<EncodedResponse> controlResponses = new ArrayDeque<>();
 
     /** Revisions of the promised progress responses. The first is the backlog's fence. */
     private final ArrayDeque<Long> progress = new ArrayDeque<>();
@@ -110,7 +110,7 @@ public final class WatchStream {
             switch (request.getRequestUnionCase()) {
                 case CREATE_REQUEST -> create(request.getCreateRequest());
                 case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
-                case PROGRESS_REQUEST -> askProgress();
+                case PROGRESS_REQUEST -> requestProgress();
                 case REQUESTUNION_NOT_SET -> {}
             }
             drain(false);
@@ -138,11 +138,11 @@ public final class WatchStream {
     }
 
     /**
-     * Whether there is room for the answer to one more request. The server requests the next message from the transport
-     * only then. After false, it checks again after {@link #onReady}.
+     * Whether there is room for the response to one more request. The server requests the next message from the
+     * transport only then. After false, it checks again after {@link #onReady}.
      */
     public boolean acceptsRequests() {
-        return answers.size() + progress.size() < ANSWERS_MAX;
+        return controlResponses.size() + progress.size() < CONTROL_RESPONSES_MAX;
     }
 
     /** The transport is ready for responses again. */
@@ -238,7 +238,7 @@ public final class WatchStream {
         watchers.put(id, watcher);
         hub.counters().watchers.incrementAndGet();
         long current = hub.publisher().add(watcher);
-        answers.addLast(hub.format().created(current, id));
+        controlResponses.addLast(hub.format().created(current, id));
         // Not by its state: if it was LIVE and lags by now, whatever made it lag also submits it.
         if (watcher.startsBy(current)) {
             hub.catchUp().submit(watcher);
@@ -251,7 +251,7 @@ public final class WatchStream {
     }
 
     private void refuse(String reason) {
-        answers.addLast(hub.format().refused(hub.log().currentRevision(), reason));
+        controlResponses.addLast(hub.format().refused(hub.log().currentRevision(), reason));
     }
 
     private void cancel(long id) {
@@ -260,7 +260,7 @@ public final class WatchStream {
             return;
         }
         remove(List.of(watcher));
-        answers.addLast(hub.format().canceled(hub.log().currentRevision(), id));
+        controlResponses.addLast(hub.format().canceled(hub.log().currentRevision(), id));
         unpark();
     }
 
@@ -268,7 +268,7 @@ public final class WatchStream {
      * Answers a progress request once all events up to now are sent. If not all watchers are in sync now, it is never
      * answered.
      */
-    private void askProgress() {
+    private void requestProgress() {
         if (!watchers.isEmpty()) {
             promiseProgress();
         }
@@ -325,7 +325,7 @@ public final class WatchStream {
         for (Watcher watcher : watchers.values()) {
             if (watcher.wantsProgress) {
                 if (watcher.idle) {
-                    backlog.askProgress(watcher, published);
+                    backlog.queueProgress(watcher, published);
                 }
                 watcher.idle = true;
             }
@@ -364,7 +364,7 @@ public final class WatchStream {
     private boolean sendNext() {
         EncodedResponse waiting = fragments.pollFirst();
         if (waiting == null) {
-            waiting = answers.pollFirst();
+            waiting = controlResponses.pollFirst();
         }
         if (waiting == null) {
             waiting = pollProgress();
@@ -561,7 +561,7 @@ public final class WatchStream {
         hub.publisher().forget(backlog);
         backlog.close();
         fragments.clear();
-        answers.clear();
+        controlResponses.clear();
         progress.clear();
         hub.closed(this);
     }

@@ -68,7 +68,7 @@ final class Watcher extends RangeIndex.Entry {
     long longRevision = -1;
 
     long compactRevision;
-    boolean compactionTold;
+    boolean compactionSent;
     boolean progressDue;
 
     /** Whether the watcher is in the queue of those that have something to send. */

@@ -79,7 +79,7 @@ class SlowConsumerTest {
     }
 
     @Test
-    void shouldHoldAllStreamsTogetherToTheHubsBudget() {
+    void shouldLimitAllStreamsToTheHubBudget() {
         int streams = 100;
         for (int i = 0; i < streams; i++) {
             ManualOutput output = new ManualOutput();

@@ -66,7 +66,7 @@ class WatchModelTest {
     }
 
     @Test
-    void shouldDoTheSameForTheSameSeed() {
+    void shouldBeDeterministicForASeed() {
         Simulation first = new Simulation(4711);
         first.run();
         Simulation second = new Simulation(4711);

@@ -116,16 +116,16 @@ public final class PasswordVerifier {
 
     private ByteString dummyHash() {
         synchronized (dummyHashLock) {
-            ByteString made = dummyHash;
-            if (made == null) {
+            ByteString hash = dummyHash;
+            if (hash == null) {
                 try {
-                    made = hasher.hash(random.nextLong() + "/" + random.nextLong() + "/" + random.nextLong());
+                    hash = hasher.hash(random.nextLong() + "/" + random.nextLong() + "/" + random.nextLong());
                 } catch (AuthException e) {
                     throw new IllegalStateException("dummy password exceeds the length limit", e);
                 }
-                dummyHash = made;
+                dummyHash = hash;
             }
-            return made;
+            return hash;
         }
     }
 

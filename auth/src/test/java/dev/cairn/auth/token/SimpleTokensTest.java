@@ -16,7 +16,7 @@ class SimpleTokensTest {
     }
 
     @Test
-    void shouldDrawLetters() {
+    void shouldGenerateRandomLetters() {
         assertThat(tokens.drawLetters()).matches("[a-zA-Z]{16}");
         assertThat(tokens.drawLetters()).isNotEqualTo(tokens.drawLetters());
     }

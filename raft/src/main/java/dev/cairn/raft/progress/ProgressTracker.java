@@ -47,7 +47,7 @@ public final class ProgressTracker {
      * @param active whether new members count as active, so that the next quorum check does not treat them as failed
      *     before they can respond
      */
-    public void follow(Configuration configuration, IdSet renewed, long nextIndex, boolean active) {
+    public void reconfigure(Configuration configuration, IdSet renewed, long nextIndex, boolean active) {
         quorum = configuration.quorum();
         IdSet ids = configuration.members();
         members.keySet().removeIf(id -> !ids.contains(id) || renewed.contains(id));

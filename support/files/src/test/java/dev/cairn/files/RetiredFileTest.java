@@ -30,7 +30,7 @@ class RetiredFileTest {
     }
 
     @Test
-    void shouldGiveItsSpaceBackPieceByPiece() throws IOException {
+    void shouldFreeItsSpaceInSteps() throws IOException {
         List<Long> sizes = new ArrayList<>();
         RetiredFile.open(file).release(() -> sizes.add(size(file)));
         assertThat(sizes).containsExactly(PIECE + 1, 1L);

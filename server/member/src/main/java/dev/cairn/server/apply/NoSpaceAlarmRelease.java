@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class NoSpaceAlarmRelease implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(NoSpaceAlarmRelease.class);
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long BELOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final BackendQuota quota;
@@ -34,9 +34,9 @@ public final class NoSpaceAlarmRelease implements Duty {
     private final Proposer proposer;
     private final long memberId;
     private final BooleanSupplier leading;
-    private final AtomicBoolean lifting = new AtomicBoolean();
+    private final AtomicBoolean disarming = new AtomicBoolean();
 
-    private long nextLookNanos;
+    private long nextCheckNanos;
     /**
      * Whether the store has reached the mark. Reset when it has been below the mark for five seconds without an active
      * alarm: a proposed alarm may take that long to be applied.
@@ -58,7 +58,7 @@ public final class NoSpaceAlarmRelease implements Duty {
         this.proposer = proposer;
         this.memberId = memberId;
         this.leading = leading;
-        this.nextLookNanos = nowNanos;
+        this.nextCheckNanos = nowNanos;
         this.aboveNanos = nowNanos;
     }
 
@@ -69,10 +69,10 @@ public final class NoSpaceAlarmRelease implements Duty {
 
     @Override
     public int doWork(long nowNanos) {
-        if (nowNanos - nextLookNanos < 0) {
+        if (nowNanos - nextCheckNanos < 0) {
             return 0;
         }
-        nextLookNanos = nowNanos + LOOK_NANOS;
+        nextCheckNanos = nowNanos + CHECK_INTERVAL_NANOS;
         long mark = lowWaterBytes(quota.fullBytes());
         long inUse = quota.bytesInUse();
         // A small store can fill up and be emptied between two checks.
@@ -88,16 +88,16 @@ public final class NoSpaceAlarmRelease implements Duty {
         if (!wasFull || nowNanos - aboveNanos < BELOW_NANOS || !leading.getAsBoolean()) {
             return 0;
         }
-        return lift(inUse, mark) ? 1 : 0;
+        return proposeDisarm(inUse, mark) ? 1 : 0;
     }
 
     @Override
     public long nextDeadlineNanos() {
-        return nextLookNanos;
+        return nextCheckNanos;
     }
 
-    private boolean lift(long inUse, long mark) {
-        if (!lifting.compareAndSet(false, true)) {
+    private boolean proposeDisarm(long inUse, long mark) {
+        if (!disarming.compareAndSet(false, true)) {
             return false;
         }
         LOG.atInfo()
@@ -114,7 +114,7 @@ public final class NoSpaceAlarmRelease implements Duty {
         // After a failure, the next check tries again.
         proposer.propose(
                 InternalRaftRequest.newBuilder().setAlarm(disarm),
-                Completion.of(applied -> lifting.set(false), error -> lifting.set(false)));
+                Completion.of(applied -> disarming.set(false), error -> disarming.set(false)));
         return true;
     }
 }

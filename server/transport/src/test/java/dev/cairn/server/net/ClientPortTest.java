@@ -467,7 +467,7 @@ class ClientPortTest {
     }
 
     @Test
-    void shouldRunInterceptorsFromTheFirstInwards() throws IOException {
+    void shouldRunInterceptorsInOrder() throws IOException {
         List<String> order = new java.util.concurrent.CopyOnWriteArrayList<>();
         ClientPort port = bind(anyPort(), LONG, List.of(noting(order, "first"), noting(order, "second")));
         port.serve();
@@ -555,7 +555,7 @@ class ClientPortTest {
     }
 
     @Test
-    void shouldCutEndlessStreamsWhenTheGraceIsOver() throws Exception {
+    void shouldCancelOpenStreamsAfterTheGracePeriod() throws Exception {
         ClientPort port = serve(anyPort(), LONG);
         CompletableFuture<Status> end = new CompletableFuture<>();
         CompletableFuture<byte[]> first = new CompletableFuture<>();

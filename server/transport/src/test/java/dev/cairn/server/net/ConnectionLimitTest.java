@@ -14,7 +14,7 @@ class ConnectionLimitTest {
     }
 
     @Test
-    void shouldKeepAReserveOfWhichOnlyOperationGetsAPart() {
+    void shouldKeepAReserveAndGiveAPartOfItToOperationalConnections() {
         assertThat(admitted(ConnectionLimit.Use.CLIENTS)).isEqualTo(768);
         limit.release();
         assertThat(admitted(ConnectionLimit.Use.CLIENTS)).isEqualTo(1);

@@ -58,7 +58,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void shouldRefuseAReadThatIsLate() {
+    void shouldRejectAStaleRead() {
         op(0, 1, new Put("a", "1"), 2, DONE);
         op(2, 3, new Put("a", "2"), 3, DONE);
         op(4, 5, new Range("a"), 2, found(kv("a", "1", 2, 2, 1)));
@@ -156,7 +156,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void shouldUnderstandTransactions() {
+    void shouldCheckTransactions() {
         Request swap = new Txn(
                 List.of(new Compare("a", 2, null)),
                 List.of(new Put("a", "2"), new Delete("b")),
@@ -196,7 +196,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void shouldJudgeRandomHistoriesRight() {
+    void shouldClassifyRandomHistories() {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             List<Operation> sound = RandomHistory.of(random, 60);
