@@ -220,7 +220,8 @@ final class CatchUp {
             }
         }
         long readAtRevision = log.currentRevision();
-        NavigableMap<Long, List<Reader>> passed = readersByRevision.subMap(from, true, next, false);
+        // Nothing was read if the readers are past the newest revision, as after a long one. They still become LIVE.
+        NavigableMap<Long, List<Reader>> passed = readersByRevision.subMap(from, true, next, next == from);
         List<Reader> readers = new ArrayList<>();
         passed.values().forEach(readers::addAll);
         passed.clear();

@@ -576,7 +576,7 @@ class WatchStreamTest {
     }
 
     @Test
-    void shouldSendOnlyTheWatchedKeysOfALongRevision() {
+    void shouldSendTheWatchedKeysOfALongLastRevisionAndBeInSync() {
         List<Change> changes = new ArrayList<>();
         for (int i = 0; i < 7; i++) {
             changes.add(Change.put("a" + i, "x".repeat(1 << 20)));
@@ -585,6 +585,8 @@ class WatchStreamTest {
         write(changes);
         create(request -> request.setRangeEnd(utf8("b")).setStartRevision(2));
         assertThat(keys(run())).containsExactly("a0", "a1", "a2", "a3", "a4", "a5", "a6");
+        assertThat(hub.slowWatchers()).isZero();
+        assertThat(only(askProgress()).getHeader().getRevision()).isEqualTo(2);
     }
 
     @Test
@@ -635,7 +637,8 @@ class WatchStreamTest {
     /** Runs all threads' work until nothing is left to do. */
     private List<WatchResponse> run() {
         boolean busy = true;
-        while (busy) {
+        for (int round = 0; busy; round++) {
+            assertThat(round).as("the work ends").isLessThan(100_000);
             busy = hub.doWork(0) > 0;
             busy |= output.runTask();
         }
