@@ -42,7 +42,7 @@
     <module>auth</module>
     <module>server/http2</module>
     <module>server/config</module>
-    <module>server/testing</module>
+    <module>server/fixtures</module>
     <module>server/telemetry</module>
     <module>server/transport</module>
     <module>server/console</module>
@@ -296,7 +296,7 @@
       </dependency>
       <dependency>
         <groupId>dev.cairn</groupId>
-        <artifactId>cairn-server-testing</artifactId>
+        <artifactId>cairn-fixtures</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -87,7 +87,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-server-testing</artifactId>
+      <artifactId>cairn-fixtures</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

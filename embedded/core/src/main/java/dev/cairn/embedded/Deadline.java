@@ -1,8 +1,8 @@
 package dev.cairn.embedded;
 
 import dev.cairn.gotext.GoDuration;
-import dev.cairn.server.api.Completion;
-import dev.cairn.server.api.EtcdError;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

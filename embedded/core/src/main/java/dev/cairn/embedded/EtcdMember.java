@@ -1,11 +1,11 @@
 package dev.cairn.embedded;
 
+import dev.cairn.backup.recovery.DiskStorage;
+import dev.cairn.backup.recovery.Storage;
+import dev.cairn.config.Notice;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.server.EtcdServer;
-import dev.cairn.server.config.Notice;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.recovery.DiskStorage;
-import dev.cairn.server.recovery.Storage;
-import dev.cairn.server.tls.ClientTls;
+import dev.cairn.transport.tls.ClientTls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package dev.cairn.embedded;
 
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.member.loop.StatusBoard;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.peers.PeerRoutes;
-import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.loop.StatusBoard;
-import dev.cairn.server.membership.Member;
-import dev.cairn.server.membership.RaftGroup;
 import dev.cairn.virtual.VirtualClock;
 import java.nio.file.Path;
 import java.util.Collections;

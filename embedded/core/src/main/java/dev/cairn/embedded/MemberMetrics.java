@@ -1,7 +1,7 @@
 package dev.cairn.embedded;
 
-import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.metrics.SeriesView;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.telemetry.metrics.SeriesView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,16 +1,16 @@
 package dev.cairn.embedded;
 
+import dev.cairn.backup.directory.DataDirectory;
+import dev.cairn.backup.recovery.Storage;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.files.FileFailures;
+import dev.cairn.member.api.StartException;
 import dev.cairn.peers.PeerRoutes;
 import dev.cairn.server.EtcdServer;
 import dev.cairn.server.ListeningMember;
 import dev.cairn.server.MemberHost;
-import dev.cairn.server.api.StartException;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.directory.DataDirectory;
-import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.recovery.Storage;
-import dev.cairn.server.tls.ClientTls;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.tls.ClientTls;
 import dev.cairn.virtual.VirtualClock;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.cairn.embedded;
 
-import dev.cairn.server.metrics.SeriesView;
+import dev.cairn.telemetry.metrics.SeriesView;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;

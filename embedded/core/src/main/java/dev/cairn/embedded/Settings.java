@@ -1,10 +1,10 @@
 package dev.cairn.embedded;
 
-import dev.cairn.server.apply.BackendQuota;
-import dev.cairn.server.config.CommandLine;
-import dev.cairn.server.config.GoSyntax;
-import dev.cairn.server.config.Outcome;
-import dev.cairn.server.config.ServerConfig;
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.GoSyntax;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.virtual.MemoryDisk;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.server.api.Completion;
-import dev.cairn.server.api.EtcdError;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -2,12 +2,12 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.server.audit.AuditLog;
-import dev.cairn.server.audit.AuditRecord;
-import dev.cairn.server.audit.AuditVerifier;
-import dev.cairn.server.config.AuditSettings;
-import dev.cairn.server.metrics.CairnMetrics;
-import dev.cairn.server.metrics.Metrics;
+import dev.cairn.config.AuditSettings;
+import dev.cairn.member.audit.AuditLog;
+import dev.cairn.member.audit.AuditRecord;
+import dev.cairn.member.audit.AuditVerifier;
+import dev.cairn.telemetry.metrics.CairnMetrics;
+import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.virtual.MemoryDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;

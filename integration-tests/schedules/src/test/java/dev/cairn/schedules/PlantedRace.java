@@ -107,7 +107,7 @@ enum PlantedRace {
     private static final class Sources {
         static final Path ROOT = Path.of("..", "..");
         static final String STORE = "mvcc/src/main/java/dev/cairn/mvcc/";
-        static final String MEMBER = "server/member/src/main/java/dev/cairn/server/";
+        static final String MEMBER = "server/member/src/main/java/dev/cairn/member/";
     }
 
     private record Edit(String file, String original, String planted) {}

@@ -2,12 +2,12 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.member.thread.DutyThread;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.snapshot.StoreCopies;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.server.thread.DutyThread;
 import dev.cairn.watch.HeaderSource;
 import dev.cairn.watch.WatchHub;
 import dev.cairn.watch.WatchOptions;

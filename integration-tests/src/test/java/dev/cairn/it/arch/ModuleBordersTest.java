@@ -161,7 +161,7 @@ class ModuleBordersTest {
     void shouldKeepTheTracingLibraryInOnePackage() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("dev.cairn.server.tracing")
+                .resideOutsideOfPackage("dev.cairn.telemetry.tracing")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.opentelemetry..")
@@ -182,8 +182,8 @@ class ModuleBordersTest {
                         "dev.cairn.lease..",
                         "dev.cairn.watch..",
                         "dev.cairn.auth..",
-                        "dev.cairn.server.loop..",
-                        "dev.cairn.server.apply.."))
+                        "dev.cairn.member.loop..",
+                        "dev.cairn.member.apply.."))
                 .because("a proxy holds nothing that has to last")
                 .check(CLASSES);
         noClasses()
@@ -198,14 +198,16 @@ class ModuleBordersTest {
 
     @Test
     void shouldKeepTheLayersOfTheServerApart() {
-        String[] config = {"dev.cairn.server.config.."};
-        String[] telemetry = {"dev.cairn.server.metrics..", "dev.cairn.server.logging..", "dev.cairn.server.systemd.."};
+        String[] config = {"dev.cairn.config.."};
+        String[] telemetry = {
+            "dev.cairn.telemetry.metrics..", "dev.cairn.telemetry.logging..", "dev.cairn.telemetry.systemd.."
+        };
         String[] transport = {
-            "dev.cairn.server.http..",
-            "dev.cairn.server.net..",
-            "dev.cairn.server.tls..",
-            "dev.cairn.server.gateway..",
-            "dev.cairn.server.profile.."
+            "dev.cairn.transport.http..",
+            "dev.cairn.transport.net..",
+            "dev.cairn.transport.tls..",
+            "dev.cairn.transport.gateway..",
+            "dev.cairn.transport.profile.."
         };
         noClasses()
                 .that()
@@ -231,13 +233,13 @@ class ModuleBordersTest {
         noClasses()
                 .that()
                 .resideInAnyPackage(
-                        "dev.cairn.server.apply..",
-                        "dev.cairn.server.loop..",
-                        "dev.cairn.server.membership..",
-                        "dev.cairn.server.access..",
-                        "dev.cairn.server.backup..",
-                        "dev.cairn.server.directory..",
-                        "dev.cairn.server.install..")
+                        "dev.cairn.member.apply..",
+                        "dev.cairn.member.loop..",
+                        "dev.cairn.member.membership..",
+                        "dev.cairn.member.access..",
+                        "dev.cairn.backup..",
+                        "dev.cairn.backup.directory..",
+                        "dev.cairn.backup.install..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(transport)

@@ -1,12 +1,12 @@
 package dev.cairn.it.backup;
 
+import dev.cairn.backup.WorkProgress;
+import dev.cairn.backup.archive.ArchiveException;
+import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.archive.BackupDirectory.Full;
+import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.archive.Target;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.server.backup.WorkProgress;
-import dev.cairn.server.backup.archive.ArchiveException;
-import dev.cairn.server.backup.archive.BackupDirectory;
-import dev.cairn.server.backup.archive.BackupDirectory.Full;
-import dev.cairn.server.backup.archive.PointInTime;
-import dev.cairn.server.backup.archive.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,12 +2,12 @@ package dev.cairn.it.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.backup.archive.BackupDirectory.Full;
+import dev.cairn.backup.archive.Target;
 import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.server.backup.archive.BackupDirectory.Full;
-import dev.cairn.server.backup.archive.Target;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

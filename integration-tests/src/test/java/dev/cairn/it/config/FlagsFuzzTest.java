@@ -2,10 +2,10 @@ package dev.cairn.it.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
-import dev.cairn.server.config.CommandLine;
-import dev.cairn.server.config.Outcome;
 import dev.cairn.testing.Seed;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.cairn.it.conformance;
 
-import dev.cairn.server.config.CommandLine;
-import dev.cairn.server.config.Outcome;
-import dev.cairn.server.http.Router;
-import dev.cairn.server.net.ClientPort;
-import dev.cairn.server.net.EventLoops;
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
+import dev.cairn.transport.http.Router;
+import dev.cairn.transport.net.ClientPort;
+import dev.cairn.transport.net.EventLoops;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import java.io.IOException;

@@ -3,13 +3,13 @@ package dev.cairn.it.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Notice;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.server.config.CommandLine;
-import dev.cairn.server.config.Notice;
-import dev.cairn.server.config.Outcome;
-import dev.cairn.server.config.ServerConfig;
 import dev.cairn.testing.Ports;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;

@@ -158,7 +158,7 @@ class StartScriptTest {
     void shouldTellTheVersionBeforeItIsBuilt() throws Exception {
         Path checkout = directory.resolve("checkout");
         for (String file :
-                List.of("bin/etcd", "pom.xml", "server/config/src/main/java/dev/cairn/server/config/Release.java")) {
+                List.of("bin/etcd", "pom.xml", "server/config/src/main/java/dev/cairn/config/Release.java")) {
             Files.createDirectories(checkout.resolve(file).getParent());
             Files.copy(Programs.repository().resolve(file), checkout.resolve(file));
         }

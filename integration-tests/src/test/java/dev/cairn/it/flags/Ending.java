@@ -2,10 +2,10 @@ package dev.cairn.it.flags;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Notice;
+import dev.cairn.config.Outcome;
 import dev.cairn.it.process.Command;
-import dev.cairn.server.config.CommandLine;
-import dev.cairn.server.config.Notice;
-import dev.cairn.server.config.Outcome;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class FlagErrorsTest {
     private static final Path TABLE =
-            Programs.repository().resolve("server/config/src/test/resources/dev/cairn/server/config/flag-values.tsv");
+            Programs.repository().resolve("server/config/src/test/resources/dev/cairn/config/flag-values.tsv");
 
     /**
      * Flags for which etcd's help describes the default instead of stating it, or states another one than its code has.

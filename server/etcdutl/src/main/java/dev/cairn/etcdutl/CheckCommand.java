@@ -1,9 +1,9 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.server.check.DatabaseCheck;
-import dev.cairn.server.check.Findings;
-import dev.cairn.server.check.MemberCheck;
-import dev.cairn.server.directory.StoppedMember;
+import dev.cairn.backup.check.DatabaseCheck;
+import dev.cairn.backup.check.Findings;
+import dev.cairn.backup.check.MemberCheck;
+import dev.cairn.backup.directory.StoppedMember;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.GoSyntax;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.config.GoSyntax;
-import dev.cairn.server.tls.UpstreamTls;
+import dev.cairn.transport.tls.UpstreamTls;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;

@@ -1,12 +1,12 @@
 package dev.cairn.etcdutl;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.member.api.RequestText;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.raftpb.ConfChange;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.SnapshotMetadata;
-import dev.cairn.server.api.RequestText;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.WalException;
 import dev.cairn.wal.WalReader;

@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.server.directory.EtcdExport;
+import dev.cairn.backup.directory.EtcdExport;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Optional;

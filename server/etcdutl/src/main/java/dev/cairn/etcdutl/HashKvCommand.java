@@ -1,12 +1,12 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.backup.DatabaseHash;
+import dev.cairn.backup.directory.StoppedMember;
 import dev.cairn.json.JsonWriter;
+import dev.cairn.member.api.EtcdError;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.backup.DatabaseHash;
-import dev.cairn.server.directory.StoppedMember;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.server.api.EtcdVersion;
-import dev.cairn.server.api.StartException;
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.GoSyntax;
-import dev.cairn.server.logging.StartConfigurator;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.GoSyntax;
+import dev.cairn.member.api.EtcdVersion;
+import dev.cairn.member.api.StartException;
+import dev.cairn.telemetry.logging.StartConfigurator;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.OutputStreamWriter;

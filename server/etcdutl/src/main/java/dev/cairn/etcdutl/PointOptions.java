@@ -1,9 +1,9 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.server.backup.WorkProgress;
-import dev.cairn.server.backup.archive.BackupDirectory;
-import dev.cairn.server.backup.archive.PointInTime;
-import dev.cairn.server.backup.archive.Target;
+import dev.cairn.backup.WorkProgress;
+import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.archive.Target;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.server.backup.DatabaseExport;
-import dev.cairn.server.backup.WorkProgress;
+import dev.cairn.backup.DatabaseExport;
+import dev.cairn.backup.WorkProgress;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 

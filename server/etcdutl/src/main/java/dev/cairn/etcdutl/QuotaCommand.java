@@ -7,7 +7,7 @@ import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaUsage;
-import dev.cairn.server.logging.HumanBytes;
+import dev.cairn.telemetry.logging.HumanBytes;
 import java.io.PrintWriter;
 import java.math.BigDecimal;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.backup.DatabaseFile;
+import dev.cairn.backup.WorkProgress;
+import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.directory.RestoredCluster;
+import dev.cairn.backup.directory.RestoredDirectory;
 import dev.cairn.dns.SystemNames;
-import dev.cairn.server.backup.DatabaseFile;
-import dev.cairn.server.backup.WorkProgress;
-import dev.cairn.server.backup.archive.PointInTime;
-import dev.cairn.server.directory.RestoredCluster;
-import dev.cairn.server.directory.RestoredDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,12 +2,12 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
+import dev.cairn.member.accounting.UsageReport;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.proto.cairnpb.UsageResponse;
-import dev.cairn.server.accounting.UsageReport;
-import dev.cairn.server.logging.HumanBytes;
+import dev.cairn.telemetry.logging.HumanBytes;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@ package dev.cairn.server;
 
 import dev.cairn.files.ProcessLimits;
 import dev.cairn.json.JsonWriter;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.raft.RaftStatus;
-import dev.cairn.server.api.Completion;
-import dev.cairn.server.membership.MemberIdentity;
-import dev.cairn.server.membership.RaftGroup;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;

@@ -1,7 +1,7 @@
 package dev.cairn.server;
 
-import dev.cairn.server.http.HealthHandlers;
-import dev.cairn.server.metrics.Metrics;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.transport.http.HealthHandlers;
 
 /** Counts health checks and their reads. Thread-safe. */
 record HealthMeter(Metrics metrics) implements HealthHandlers.HealthCounter {

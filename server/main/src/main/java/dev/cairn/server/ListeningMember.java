@@ -1,13 +1,13 @@
 package dev.cairn.server;
 
-import dev.cairn.server.api.StartException;
-import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.http.HttpHandler;
-import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.net.ClientPort;
-import dev.cairn.server.peer.PeerPort;
-import dev.cairn.server.tls.PeerTls;
+import dev.cairn.cluster.peer.PeerPort;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.api.StartException;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.net.ClientPort;
+import dev.cairn.transport.tls.PeerTls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,10 @@
 package dev.cairn.server;
 
+import dev.cairn.backup.recovery.DiskStorage;
+import dev.cairn.backup.recovery.Storage;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.peers.PeerRoutes;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.recovery.DiskStorage;
-import dev.cairn.server.recovery.Storage;
+import dev.cairn.transport.net.EventLoops;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;

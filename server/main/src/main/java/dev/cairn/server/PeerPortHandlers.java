@@ -1,13 +1,13 @@
 package dev.cairn.server;
 
-import dev.cairn.server.api.EtcdVersion;
-import dev.cairn.server.corruption.LocalHashes;
-import dev.cairn.server.http.HttpHandler;
-import dev.cairn.server.http.Router;
-import dev.cairn.server.http.StatusHandlers;
-import dev.cairn.server.membership.Cluster;
-import dev.cairn.server.peer.LeaseForwarding;
-import dev.cairn.server.peer.PeerHandlers;
+import dev.cairn.cluster.peer.LeaseForwarding;
+import dev.cairn.cluster.peer.PeerHandlers;
+import dev.cairn.member.api.EtcdVersion;
+import dev.cairn.member.corruption.LocalHashes;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.Router;
+import dev.cairn.transport.http.StatusHandlers;
 
 /** The HTTP content of the peer port. */
 final class PeerPortHandlers {

@@ -1,15 +1,15 @@
 package dev.cairn.server;
 
+import dev.cairn.cluster.peer.PeerLinks;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
-import dev.cairn.server.access.Access;
-import dev.cairn.server.api.Proposer;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.peer.PeerLinks;
-import dev.cairn.server.rpc.KvService;
-import dev.cairn.server.rpc.LeaseService;
-import dev.cairn.server.rpc.WatchService;
-import dev.cairn.server.thread.FairReads;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.member.thread.FairReads;
+import dev.cairn.rpc.KvService;
+import dev.cairn.rpc.LeaseService;
+import dev.cairn.rpc.WatchService;
+import dev.cairn.telemetry.metrics.Metrics;
 import io.grpc.ServerServiceDefinition;
 
 /** The KV, watch and lease services on the member's store, for one kind of callers. Thread-safe. */

@@ -1,16 +1,16 @@
 package dev.cairn.server;
 
+import dev.cairn.cluster.peer.PeerPort;
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.api.RequestText;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.server.api.RequestText;
-import dev.cairn.server.config.CommandLine;
-import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.config.Outcome;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.logging.StartConfigurator;
-import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.peer.PeerPort;
-import dev.cairn.server.tls.PeerTls;
+import dev.cairn.telemetry.logging.StartConfigurator;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.tls.PeerTls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -1,25 +1,25 @@
 package dev.cairn.server;
 
+import dev.cairn.cluster.peer.PeerLinks;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.access.Credentials;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.member.audit.AuditLog;
+import dev.cairn.member.thread.FairReads;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.server.access.Access;
-import dev.cairn.server.access.Credentials;
-import dev.cairn.server.api.Proposer;
-import dev.cairn.server.audit.AuditLog;
-import dev.cairn.server.concurrency.LocalCalls;
-import dev.cairn.server.concurrency.MemberCalls;
-import dev.cairn.server.concurrency.Renewals;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.http.HttpHandler;
-import dev.cairn.server.http.Router;
-import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.peer.PeerLinks;
-import dev.cairn.server.rpc.Caller;
-import dev.cairn.server.rpc.CallerProposer;
-import dev.cairn.server.rpc.TracedProposer;
-import dev.cairn.server.thread.FairReads;
-import dev.cairn.server.tracing.Tracing;
+import dev.cairn.rpc.Caller;
+import dev.cairn.rpc.CallerProposer;
+import dev.cairn.rpc.TracedProposer;
+import dev.cairn.rpc.concurrency.LocalCalls;
+import dev.cairn.rpc.concurrency.MemberCalls;
+import dev.cairn.rpc.concurrency.Renewals;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.telemetry.tracing.Tracing;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.Router;
 import dev.cairn.v2.Clocks;
 import dev.cairn.v2.Layout;
 import dev.cairn.v2.V3Store;
@@ -38,7 +38,7 @@ import java.util.concurrent.Executor;
  * v2 nodes. Created by one thread; the parts it returns are thread-safe.
  */
 final class V2Api {
-    /** Any value is accepted, see {@link dev.cairn.server.access.RootTokens}. */
+    /** Any value is accepted, see {@link dev.cairn.member.access.RootTokens}. */
     private static final String ROOT_TOKEN = "v2";
 
     private static final KeyRange EXPIRING = new KeyRange(Layout.expiringBegin(), Layout.expiringEnd());

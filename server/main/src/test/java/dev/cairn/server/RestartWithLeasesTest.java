@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.member.api.EtcdError;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AuthEnableRequest;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
@@ -21,7 +22,6 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import dev.cairn.server.api.EtcdError;
 import io.grpc.Channel;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,16 +2,16 @@ package dev.cairn.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.api.StartException;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import dev.cairn.server.api.StartException;
-import dev.cairn.server.config.CommandLine;
-import dev.cairn.server.config.Outcome;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.net.ClientPort;
-import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.tls.PeerTls;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.transport.net.ClientPort;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.tls.PeerTls;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.member.api.EtcdError;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthRoleGetRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGetRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.server.api.EtcdError;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

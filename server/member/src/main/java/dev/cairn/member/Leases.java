@@ -1,18 +1,18 @@
 package dev.cairn.member;
 
 import dev.cairn.auth.AuthStore;
+import dev.cairn.config.FeatureGate;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
+import dev.cairn.member.access.RootProposer;
+import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.apply.LeaseMemory;
+import dev.cairn.member.lease.LeaseExpiry;
+import dev.cairn.member.lease.LeaseRole;
+import dev.cairn.member.meter.MemberMeter;
+import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.server.access.RootProposer;
-import dev.cairn.server.api.LeaseRenewals;
-import dev.cairn.server.apply.LeaseMemory;
-import dev.cairn.server.config.FeatureGate;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.lease.LeaseExpiry;
-import dev.cairn.server.lease.LeaseRole;
-import dev.cairn.server.meter.MemberMeter;
-import dev.cairn.server.thread.NanoClock;
 import java.util.concurrent.TimeUnit;
 
 /** The leases of a member: their table, their expiry while it leads, and their renewal. The parts are thread-safe. */

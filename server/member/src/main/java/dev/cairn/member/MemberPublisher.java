@@ -1,14 +1,14 @@
 package dev.cairn.member;
 
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.Proposer;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.membershippb.Attributes;
 import dev.cairn.proto.membershippb.ClusterMemberAttrSetRequest;
-import dev.cairn.server.api.Completion;
-import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.api.Proposer;
-import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.config.ServerConfig;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;

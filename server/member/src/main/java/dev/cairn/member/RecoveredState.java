@@ -1,9 +1,9 @@
 package dev.cairn.member;
 
+import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.HardState;
-import dev.cairn.server.membership.MemberIdentity;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalWriter;
 import java.nio.file.Path;

@@ -3,10 +3,10 @@ package dev.cairn.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
 import dev.cairn.proto.etcdserverpb.EmptyResponse;
 import dev.cairn.proto.membershippb.ClusterMemberAttrSetRequest;
-import dev.cairn.server.api.Completion;
-import dev.cairn.server.api.EtcdError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

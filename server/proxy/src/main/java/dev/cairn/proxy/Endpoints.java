@@ -2,8 +2,8 @@ package dev.cairn.proxy;
 
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
-import dev.cairn.server.tls.TlsException;
-import dev.cairn.server.tls.UpstreamTls;
+import dev.cairn.transport.tls.TlsException;
+import dev.cairn.transport.tls.UpstreamTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -1,5 +1,7 @@
 package dev.cairn.proxy;
 
+import dev.cairn.config.LogSettings;
+import dev.cairn.config.Subcommand;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.dns.UnknownNameException;
@@ -9,11 +11,9 @@ import dev.cairn.proxy.flags.StartCommand;
 import dev.cairn.proxy.tcp.Backend;
 import dev.cairn.proxy.tcp.Backends;
 import dev.cairn.proxy.tcp.TcpProxy;
-import dev.cairn.server.config.LogSettings;
-import dev.cairn.server.config.Subcommand;
-import dev.cairn.server.logging.Logs;
-import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.systemd.ServiceManager;
+import dev.cairn.telemetry.logging.Logs;
+import dev.cairn.telemetry.systemd.ServiceManager;
+import dev.cairn.transport.net.EventLoops;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,16 +1,16 @@
 package dev.cairn.proxy;
 
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.Notice;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.proxy.flags.FlagValues;
-import dev.cairn.server.config.CommandLine;
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.Notice;
-import dev.cairn.server.config.Outcome;
-import dev.cairn.server.config.ServerConfig;
-import dev.cairn.server.tls.SelfSignedCertificate;
-import dev.cairn.server.tls.TlsException;
+import dev.cairn.transport.tls.SelfSignedCertificate;
+import dev.cairn.transport.tls.TlsException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

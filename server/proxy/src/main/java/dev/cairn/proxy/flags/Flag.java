@@ -1,8 +1,8 @@
 package dev.cairn.proxy.flags;
 
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.GoSyntax;
 import dev.cairn.gotext.GoText;
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.GoSyntax;
 import java.util.ArrayList;
 import java.util.List;
 

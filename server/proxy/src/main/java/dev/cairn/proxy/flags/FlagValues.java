@@ -1,7 +1,7 @@
 package dev.cairn.proxy.flags;
 
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.GoSyntax;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.GoSyntax;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

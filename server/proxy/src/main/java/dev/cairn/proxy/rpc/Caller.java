@@ -1,6 +1,6 @@
 package dev.cairn.proxy.rpc;
 
-import dev.cairn.server.net.EventLoops;
+import dev.cairn.transport.net.EventLoops;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

@@ -1,6 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.config.ConfigException;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
@@ -13,12 +14,11 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.v3electionpb.ElectionGrpc;
 import dev.cairn.proto.v3lockpb.LockGrpc;
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.http.Router;
-import dev.cairn.server.metrics.GrpcMetrics;
-import dev.cairn.server.metrics.Metrics;
-import dev.cairn.server.net.ClientPort;
-import dev.cairn.server.net.EventLoops;
+import dev.cairn.telemetry.metrics.GrpcMetrics;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.transport.http.Router;
+import dev.cairn.transport.net.ClientPort;
+import dev.cairn.transport.net.EventLoops;
 import io.grpc.Channel;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;

@@ -1,6 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.member.api.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.Compare;
@@ -15,8 +16,7 @@ import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
-import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.metrics.ProxyMetrics;
+import dev.cairn.telemetry.metrics.ProxyMetrics;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import dev.cairn.member.api.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
@@ -11,7 +12,6 @@ import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
-import dev.cairn.server.api.EtcdError;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.Status;

@@ -1,7 +1,7 @@
 package dev.cairn.proxy.rpc;
 
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.config.EtcdUrl;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
 import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;

@@ -1,6 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.member.api.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -11,7 +12,6 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
-import dev.cairn.server.api.EtcdError;
 import io.grpc.stub.StreamObserver;
 
 /** Adds a prefix to all keys, which clients do not see. Thread-safe. */

@@ -1,9 +1,9 @@
 package dev.cairn.proxy.rpc;
 
-import dev.cairn.server.api.EtcdVersion;
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.tls.UpstreamTls;
+import dev.cairn.config.ConfigException;
+import dev.cairn.member.api.EtcdVersion;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.tls.UpstreamTls;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

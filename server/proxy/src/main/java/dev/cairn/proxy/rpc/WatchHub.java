@@ -5,7 +5,7 @@ import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.proto.mvccpb.Event;
-import dev.cairn.server.metrics.ProxyMetrics;
+import dev.cairn.telemetry.metrics.ProxyMetrics;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;

@@ -1,9 +1,9 @@
 package dev.cairn.proxy.rpc;
 
+import dev.cairn.member.api.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
-import dev.cairn.server.api.EtcdError;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;

@@ -1,13 +1,13 @@
 package dev.cairn.proxy.tcp;
 
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoDuration;
-import dev.cairn.server.config.EtcdUrl;
-import dev.cairn.server.net.EventLoops;
-import dev.cairn.server.net.ListenAddress;
-import dev.cairn.server.net.TcpKeepAlive;
 import dev.cairn.threads.ThreadPools;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.net.ListenAddress;
+import dev.cairn.transport.net.TcpKeepAlive;
 import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.channel.Channel;

@@ -1,15 +1,15 @@
 package dev.cairn.v2.admin;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.config.AuditSettings;
+import dev.cairn.member.audit.AuditLog;
+import dev.cairn.member.audit.AuditRecord;
 import dev.cairn.mvcc.KeyRange;
-import dev.cairn.server.audit.AuditLog;
-import dev.cairn.server.audit.AuditRecord;
-import dev.cairn.server.config.AuditSettings;
-import dev.cairn.server.http.HttpConnection;
-import dev.cairn.server.http.HttpHandler;
-import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.HttpResponse;
-import dev.cairn.server.rpc.AuditInterceptor;
+import dev.cairn.rpc.AuditInterceptor;
+import dev.cairn.transport.http.HttpConnection;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;

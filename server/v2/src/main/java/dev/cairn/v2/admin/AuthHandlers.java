@@ -1,10 +1,10 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.config.ConfigException;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.server.config.ConfigException;
-import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.HttpResponse;
-import dev.cairn.server.http.Router;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.Router;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

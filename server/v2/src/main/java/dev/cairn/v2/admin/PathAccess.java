@@ -1,7 +1,7 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.config.ConfigException;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.server.config.ConfigException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;

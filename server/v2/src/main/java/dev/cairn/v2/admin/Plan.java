@@ -1,7 +1,7 @@
 package dev.cairn.v2.admin;
 
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.server.http.HttpResponse;
+import dev.cairn.transport.http.HttpResponse;
 import java.util.List;
 
 /**

@@ -1,9 +1,9 @@
 package dev.cairn.v2.admin;
 
 import dev.cairn.json.JsonWriter;
-import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.HttpResponse;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;

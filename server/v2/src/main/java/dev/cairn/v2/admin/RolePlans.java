@@ -8,7 +8,7 @@ import dev.cairn.proto.etcdserverpb.AuthRoleDeleteRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleRevokePermissionRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.server.http.HttpResponse;
+import dev.cairn.transport.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,15 +1,15 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.cluster.peer.AppendTraffic;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.HttpResponse;
-import dev.cairn.server.http.Router;
-import dev.cairn.server.loop.StatusBoard;
-import dev.cairn.server.membership.Cluster;
-import dev.cairn.server.membership.Member;
-import dev.cairn.server.membership.MemberIdentity;
-import dev.cairn.server.peer.AppendTraffic;
+import dev.cairn.member.loop.StatusBoard;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.Router;
 import java.math.BigDecimal;
 import java.time.Clock;
 import java.time.Duration;

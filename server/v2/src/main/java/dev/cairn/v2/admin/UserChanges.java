@@ -2,12 +2,12 @@ package dev.cairn.v2.admin;
 
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthStore;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.ReadGate;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.server.api.Completion;
-import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.api.Proposer;
-import dev.cairn.server.api.ReadGate;
-import dev.cairn.server.http.HttpResponse;
+import dev.cairn.transport.http.HttpResponse;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

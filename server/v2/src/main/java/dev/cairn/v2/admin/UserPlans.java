@@ -9,7 +9,7 @@ import dev.cairn.proto.etcdserverpb.AuthUserDeleteRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.server.http.HttpResponse;
+import dev.cairn.transport.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;

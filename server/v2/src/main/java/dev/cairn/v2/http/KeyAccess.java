@@ -1,6 +1,6 @@
 package dev.cairn.v2.http;
 
-import dev.cairn.server.http.HttpRequest;
+import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.v2.KeyRequest;
 import java.util.concurrent.CompletionStage;
 

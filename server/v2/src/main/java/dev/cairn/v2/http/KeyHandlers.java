@@ -1,10 +1,10 @@
 package dev.cairn.v2.http;
 
-import dev.cairn.server.http.HttpConnection;
-import dev.cairn.server.http.HttpRequest;
-import dev.cairn.server.http.HttpResponse;
-import dev.cairn.server.http.HttpStream;
-import dev.cairn.server.http.Router;
+import dev.cairn.transport.http.HttpConnection;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.HttpStream;
+import dev.cairn.transport.http.Router;
 import dev.cairn.v2.Clocks;
 import dev.cairn.v2.ErrorCode;
 import dev.cairn.v2.EventStream;

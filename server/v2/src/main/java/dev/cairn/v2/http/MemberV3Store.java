@@ -1,5 +1,7 @@
 package dev.cairn.v2.http;
 
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.MemberStatus;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.ResponseMemory;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -14,10 +16,8 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
-import dev.cairn.server.api.EtcdError;
-import dev.cairn.server.api.MemberStatus;
-import dev.cairn.server.concurrency.MemberCalls;
-import dev.cairn.server.concurrency.Reply;
+import dev.cairn.rpc.concurrency.MemberCalls;
+import dev.cairn.rpc.concurrency.Reply;
 import dev.cairn.v2.V3Failure;
 import dev.cairn.v2.V3Store;
 import io.grpc.MethodDescriptor;

@@ -2,7 +2,7 @@ package dev.cairn.v2.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.server.config.ConfigException;
+import dev.cairn.config.ConfigException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

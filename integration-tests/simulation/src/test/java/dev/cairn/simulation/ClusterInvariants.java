@@ -1,0 +1,118 @@
+package dev.cairn.simulation;
+
+import dev.cairn.raft.message.Entry;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+
+/**
+ * The safety properties of the Raft paper (figure 3), checked against everything that was ever observed of any member,
+ * across restarts.
+ *
+ * <ul>
+ *   <li>Election safety: a term has at most one leader.
+ *   <li>Log matching: term and index identify an entry, its content and the term of its predecessor.
+ *   <li>Leader completeness: once an entry is committed, no later term writes another entry at its index to any log.
+ *   <li>Commitment: all members that know an index to be committed have the same entry there.
+ *   <li>Leases end for good: see {@link #endedAt}.
+ *   <li>State machine safety: at each index, all members have applied the same changes to their stores.
+ * </ul>
+ */
+final class ClusterInvariants {
+    private record Place(long term, long index) implements Comparable<Place> {
+        @Override
+        public int compareTo(Place other) {
+            int order = Long.compare(index, other.index);
+            return order != 0 ? order : Long.compare(term, other.term);
+        }
+    }
+
+    private record Known(Entry entry, long termBefore) {}
+
+    private record Committed(long entryTerm, long inTerm) {}
+
+    private final TreeMap<Long, Long> leaderOfTerm = new TreeMap<>();
+    private final TreeMap<Place, Known> entries = new TreeMap<>();
+    private final TreeMap<Long, Committed> committed = new TreeMap<>();
+    private final TreeMap<Long, Long> digests = new TreeMap<>();
+    private final TreeMap<Long, Long> ends = new TreeMap<>();
+    private final LongSupplier now;
+
+    ClusterInvariants(LongSupplier now) {
+        this.now = now;
+    }
+
+    /** The highest index that any member has known to be committed. */
+    long committedIndex() {
+        return committed.isEmpty() ? 0 : committed.lastKey();
+    }
+
+    /** The number of terms that had a leader. */
+    int leaders() {
+        return leaderOfTerm.size();
+    }
+
+    void leads(long member, long term) {
+        Long other = leaderOfTerm.putIfAbsent(term, member);
+        if (other != null && other != member) {
+            throw new AssertionError("election safety: term " + term + " is led by " + Long.toHexString(other) + " and "
+                    + Long.toHexString(member));
+        }
+    }
+
+    /** Called when entries are durable in a member's log. */
+    void appends(long member, long termBefore, List<Entry> appended) {
+        long before = termBefore;
+        for (Entry entry : appended) {
+            Known now = new Known(entry, before);
+            Known known = entries.putIfAbsent(new Place(entry.term(), entry.index()), now);
+            if (known != null && !known.equals(now)) {
+                throw new AssertionError(
+                        "log matching: " + Long.toHexString(member) + " has " + now + ", another has " + known);
+            }
+            Committed there = committed.get(entry.index());
+            if (there != null && there.entryTerm() != entry.term() && there.inTerm() < entry.term()) {
+                throw new AssertionError("leader completeness: " + Long.toHexString(member) + " gets an entry of term "
+                        + entry.term() + " at index " + entry.index() + ", where " + there + " is committed");
+            }
+            before = entry.term();
+        }
+    }
+
+    /** Called when a member knows that this entry is committed. */
+    void commits(long member, long term, long index, long entryTerm) {
+        Committed known = committed.putIfAbsent(index, new Committed(entryTerm, term));
+        if (known != null && known.entryTerm() != entryTerm) {
+            throw new AssertionError("commitment: " + Long.toHexString(member) + " has term " + entryTerm
+                    + " committed at index " + index + ", another has " + known);
+        }
+    }
+
+    /** Called when the store of a member has reached this index, with the digest of its changes. */
+    void applies(long member, long index, long digest) {
+        Long known = digests.putIfAbsent(index, digest);
+        if (known != null && known != digest) {
+            throw new AssertionError(
+                    "state machine safety: " + Long.toHexString(member) + " differs at index " + index);
+        }
+    }
+
+    /** Called when a member has applied the end of a lease. */
+    void ends(long lease) {
+        ends.putIfAbsent(lease, now.getAsLong());
+    }
+
+    /** When the first member removed the lease; {@link Long#MAX_VALUE} while the lease exists. */
+    long endedAt(long lease) {
+        return ends.getOrDefault(lease, Long.MAX_VALUE);
+    }
+
+    /** The digest of all changes up to this index. */
+    long digestAt(long index) {
+        Long known = index == 0 ? Long.valueOf(0) : digests.get(index);
+        if (known == null) {
+            throw new AssertionError("a store is durable up to index " + index + ", which nobody has applied");
+        }
+        return known;
+    }
+}

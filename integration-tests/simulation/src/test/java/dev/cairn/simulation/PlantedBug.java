@@ -1,0 +1,65 @@
+package dev.cairn.simulation;
+
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.HardState;
+import dev.cairn.raft.message.Message;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Hooks for the typical mistakes of Raft implementations. The default methods are correct; each planted bug overrides
+ * one of them, so that production code needs no switches.
+ */
+class PlantedBug {
+    static final PlantedBug NONE = new PlantedBug();
+
+    /** The messages that a member sends instead of the given one. */
+    List<Message> onSend(long from, Message message) {
+        return List.of(message);
+    }
+
+    /** The messages that a member receives instead of the given one. */
+    List<Message> onReceive(long to, Message message) {
+        return List.of(message);
+    }
+
+    /** The hard state that a member reads when it restarts. */
+    HardState onRestart(HardState found) {
+        return found;
+    }
+
+    /** Whether a restarting member finds the entries after one that was replaced. */
+    boolean keepsReplacedEntries() {
+        return false;
+    }
+
+    /**
+     * The store that a restarting member opens.
+     *
+     * @param commit the commit index in the log
+     * @param reopen opens the store again after it was closed
+     */
+    MvccStore onStore(MvccStore found, long commit, Supplier<MvccStore> reopen) {
+        return found;
+    }
+
+    /** Whether disks report syncs as complete without doing them. */
+    boolean disksLie() {
+        return false;
+    }
+
+    /** Whether a leader answers linearizable reads without confirmation by a quorum. */
+    boolean readsWithoutQuorum() {
+        return false;
+    }
+
+    /** Whether membership changes take effect when they are in a member's log, even if they are not committed. */
+    boolean reconfiguresEarly() {
+        return false;
+    }
+
+    /** Whether a leader ends leases without confirming that it is still the leader. */
+    boolean endsLeasesUnconfirmed() {
+        return false;
+    }
+}

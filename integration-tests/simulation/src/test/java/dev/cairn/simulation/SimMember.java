@@ -1,0 +1,764 @@
+package dev.cairn.simulation;
+
+import com.google.protobuf.MessageLite;
+import dev.cairn.auth.password.PasswordHasher;
+import dev.cairn.backup.OutgoingSnapshots;
+import dev.cairn.backup.install.IncomingSnapshots;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.lease.LeaseException;
+import dev.cairn.lease.Lessor;
+import dev.cairn.member.MemberCore;
+import dev.cairn.member.MemberEnvironment;
+import dev.cairn.member.RecoveredState;
+import dev.cairn.member.access.TokenProviders;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.apply.ApplyLoop;
+import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.loop.LogPins;
+import dev.cairn.member.loop.Proposals;
+import dev.cairn.member.loop.RaftControl;
+import dev.cairn.member.loop.RaftInbox;
+import dev.cairn.member.loop.ReadIndexQueue;
+import dev.cairn.member.loop.StatusBoard;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.meter.MemberMeter;
+import dev.cairn.member.snapshot.ReceivedStores;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.version.ServerVersion;
+import dev.cairn.member.version.VersionMonitor;
+import dev.cairn.mvcc.Event;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.peers.SnapshotSink;
+import dev.cairn.proto.cairnpb.QuotaRefusal;
+import dev.cairn.proto.cairnpb.QuotaUsage;
+import dev.cairn.proto.etcdserverpb.AlarmMember;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.raft.MemoryRaftStorage;
+import dev.cairn.raft.RaftStatus;
+import dev.cairn.raft.StorageException;
+import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.ConfChangeFormat;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.testing.history.Request;
+import dev.cairn.threads.ThreadOwner;
+import dev.cairn.virtual.PowerCut;
+import dev.cairn.virtual.PowerCutDisk;
+import dev.cairn.virtual.VirtualClock;
+import dev.cairn.watch.WatchHub;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** A machine that runs a member: its disk and its clock, which survive restarts, and its current process. */
+final class SimMember implements SimNetwork.Host {
+    private static final long REMOVED_MILLIS = 500;
+    private static final long INSTALL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(400);
+
+    private final SimScheduler scheduler;
+    private final SimNetwork network;
+    private final ClusterInvariants invariants;
+    private final PlantedBug bug;
+    private final MemberIdentity identity;
+    private final List<Member> founders;
+    private final PowerCutDisk disk;
+    private final SimStorage storage;
+    private final VirtualClock clock;
+    private final ServerConfig config;
+    private final Metrics metrics;
+    private @Nullable Process process;
+    private boolean everRan;
+    private boolean removed;
+    private int lives;
+    private int quotaRefusals;
+
+    SimMember(
+            SimScheduler scheduler,
+            SimNetwork network,
+            ClusterInvariants invariants,
+            PlantedBug bug,
+            MemberIdentity identity,
+            List<Member> founders,
+            PowerCutDisk disk,
+            VirtualClock clock,
+            ServerConfig config,
+            Metrics metrics) {
+        this.scheduler = scheduler;
+        this.network = network;
+        this.invariants = invariants;
+        this.bug = bug;
+        this.identity = identity;
+        this.founders = founders;
+        this.disk = disk;
+        storage = new SimStorage(disk);
+        this.clock = clock;
+        this.config = config;
+        this.metrics = metrics;
+        network.join(identity.memberId(), this);
+    }
+
+    long id() {
+        return identity.memberId();
+    }
+
+    VirtualClock clock() {
+        return clock;
+    }
+
+    PowerCutDisk disk() {
+        return disk;
+    }
+
+    int quotaRefusals() {
+        return quotaRefusals;
+    }
+
+    boolean isRemoved() {
+        return removed;
+    }
+
+    @Nullable
+    Process process() {
+        return process;
+    }
+
+    /** Starts the machine. */
+    void start() {
+        try {
+            if (everRan) {
+                disk.restart();
+            }
+            everRan = true;
+            if (lives > 0 && scheduler.random().nextInt(6) == 0) {
+                // Another power failure occurs while the member recovers.
+                disk.cutAfter(scheduler.random().nextInt(20));
+            }
+            lives++;
+            process = new Process(storage.open(config, identity, founders, bug));
+            if (bug.disksLie()) {
+                disk.lie();
+            }
+            scheduler.note("start " + this + " applied " + process.apply.appliedIndex());
+        } catch (PowerCut e) {
+            scheduler.note("power cut while " + this + " starts");
+            process = null;
+        } catch (IOException | StartException | RuntimeException e) {
+            if (!disk.isCut()) {
+                throw new AssertionError(this + " cannot start", e);
+            }
+            scheduler.note("power cut while " + this + " starts: " + e);
+            process = null;
+        }
+    }
+
+    /** Stops the machine abruptly. */
+    void crash() {
+        if (process != null) {
+            scheduler.note("crash " + this);
+            process = null;
+            network.refuse(id());
+        }
+    }
+
+    /** The member learns from its peers that it was removed, and stops permanently. */
+    void retire() {
+        removed = true;
+        crash();
+    }
+
+    /** Pauses the process, as SIGSTOP does; its clock continues. */
+    void pause(long nanos) {
+        if (process != null) {
+            scheduler.note("pause " + this + " for " + nanos / 1_000_000 + " ms");
+            process.pause(scheduler.now() + nanos);
+        }
+    }
+
+    @Override
+    public boolean receive(Message message) {
+        return process != null && process.inbox.deliver(message);
+    }
+
+    @Override
+    public void unreachable(long member) {
+        if (process != null) {
+            process.inbox.unreachable(member);
+        }
+    }
+
+    @Override
+    public void gone(long member) {
+        if (process != null) {
+            process.inbox.gone(member);
+        }
+    }
+
+    @Override
+    public boolean receiveSnapshot(Message message, byte[] database) {
+        Process running = process;
+        return running != null && running.isAwake() && running.receiveSnapshot(message, database);
+    }
+
+    @Override
+    public void snapshotLost(long member) {
+        if (process != null) {
+            process.inbox.snapshotLost(member);
+        }
+    }
+
+    @Override
+    public void snapshotDelivered(long member) {
+        if (process != null) {
+            process.inbox.snapshotDelivered(member);
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return process != null;
+    }
+
+    @Override
+    public String toString() {
+        return "m" + Long.toHexString(id()).substring(0, 4);
+    }
+
+    /**
+     * A running member: the server's own core with a slot in place of each thread, and the environment that the core
+     * needs.
+     */
+    final class Process implements MemberEnvironment {
+        final MvccStore store;
+        final Cluster cluster;
+        final StatusBoard status;
+        final Proposals proposals;
+        final RaftControl control;
+        final ReadIndexQueue reads;
+        final Lessor lessor;
+        final LeaseRenewals renewals;
+        final WatchHub watches;
+        final RaftInbox inbox;
+        final ApplyLoop apply;
+
+        private final MemberCore core;
+        private final IncomingSnapshots incoming;
+        private final SplittableRandom chance = scheduler.random().split();
+
+        private final SimSlot raftSlot = slot("raft");
+        private final SimSlot logSlot = slot("log");
+        private final SimSlot applySlot = slot("apply");
+        private final SimSlot flushSlot = slot("flush");
+        private final SimSlot houseSlot = slot("house");
+        /** The terms of the durable log entries, by index. */
+        private final TreeMap<Long, Long> terms = new TreeMap<>();
+
+        private Set<Long> leasesSeen = Set.of();
+        /** The expiration times of the leases when the member last checked them. Only for a planted bug. */
+        private final Map<Long, Long> leaseEnds = new HashMap<>();
+
+        private long digest;
+        private int exchangesSeen = disk.exchanges();
+        private long ledTerm;
+        private long termSeen;
+        private long commitSeen;
+        private long pausedUntil;
+        private long writingSince;
+
+        Process(RecoveredState boot) {
+            store = boot.store();
+            incoming = storage.incoming(boot);
+            core = new MemberCore(
+                    config,
+                    boot,
+                    TokenProviders.none(),
+                    new PasswordHasher(new SimSecureRandom(chance.split()), config.bcryptCost()),
+                    new MemberMeter(metrics, id(), config),
+                    this);
+            cluster = core.replication().cluster();
+            status = core.replication().status();
+            proposals = core.replication().proposals();
+            control = core.replication().control();
+            reads = core.replication().reads();
+            lessor = core.leases().lessor();
+            renewals = core.leases().renewals();
+            watches = core.stateMachine().watches();
+            inbox = core.replication().inbox();
+            apply = core.stateMachine().apply();
+            store.setListener(this::changed);
+            commitSeen = apply.appliedIndex();
+            digest = invariants.digestAt(commitSeen);
+            record(boot.raftStorage());
+            raftSlot.start(List.of(observed(core.raftLoop())));
+            logSlot.start(List.of(this::log));
+            applySlot.start(List.of(apply));
+            flushSlot.start(List.of(core.flushing()));
+            List<Duty> duties = new ArrayList<>(core.duties());
+            duties.add(core.stallHandOver(this::logBusyNanos));
+            if (bug.endsLeasesUnconfirmed()) {
+                duties.add(this::endLeasesUnconfirmed);
+            }
+            houseSlot.start(duties);
+            core.publish();
+        }
+
+        // The environment of the core.
+
+        @Override
+        public void wakeRaft() {
+            raftSlot.wake();
+        }
+
+        @Override
+        public void wakeLog() {
+            logSlot.wake();
+        }
+
+        @Override
+        public void wakeApply() {
+            applySlot.wake();
+        }
+
+        @Override
+        public void wakeHouse() {
+            houseSlot.wake();
+        }
+
+        @Override
+        public NanoClock clock() {
+            return clock::nanos;
+        }
+
+        @Override
+        public ThreadOwner threads() {
+            return new ThreadOwner();
+        }
+
+        @Override
+        public long randomBelow(long bound) {
+            return chance.nextLong(bound);
+        }
+
+        @Override
+        public long wallClockMillis() {
+            return scheduler.now() / 1_000_000;
+        }
+
+        @Override
+        public ReceivedStores receivedStores() {
+            return incoming;
+        }
+
+        @Override
+        public Executor readExecutor() {
+            return this::execute;
+        }
+
+        @Override
+        public Executor storeWork() {
+            return this::execute;
+        }
+
+        @Override
+        public Peers connect(Cluster members, RaftInbox messages, LogPins pins) {
+            return new Connections(
+                    new OutgoingSnapshots(identity, store, pins, this::execute, messages::snapshotLost, clock()));
+        }
+
+        @Override
+        public VersionMonitor.MemberVersions versions() {
+            return (members, answer) -> {
+                boolean all = members.members().stream().allMatch(member -> network.isConnected(id(), member.id()));
+                execute(() -> answer.accept(all ? ServerVersion.current() : null));
+            };
+        }
+
+        @Override
+        public PeerHashes hashes(Cluster members, Duration timeout) {
+            return revision -> {
+                throw new AssertionError("corruption checks need a thread, and are off");
+            };
+        }
+
+        @Override
+        public void removed() {
+            scheduler.note(SimMember.this + " was removed");
+            removed = true;
+            // The process ends itself after a delay, since the change has to be acknowledged first.
+            scheduler.after(TimeUnit.MILLISECONDS.toNanos(REMOVED_MILLIS), "removed", () -> {
+                if (isAlive()) {
+                    process = null;
+                }
+            });
+        }
+
+        /** The log reports an append as durable; the disk determines the time. */
+        @Override
+        public Consumer<Message> onDurable(Consumer<Message> raft) {
+            return append -> scheduler.at(disk.freeAt(), "durable", () -> {
+                if (isAlive()) {
+                    Snapshot snapshot = append.snapshot();
+                    if (snapshot != null) {
+                        terms.put(
+                                snapshot.metadata().index(), snapshot.metadata().term());
+                        // Installing a store takes time, during which the log continues.
+                        applySlot.busyUntil(scheduler.now() + scheduler.random().nextLong(INSTALL_NANOS_MAX));
+                    }
+                    record(append.entries());
+                    raft.accept(append);
+                }
+            });
+        }
+
+        @Override
+        public ApplyLoop.EntryListener onApplied(ApplyLoop.EntryListener listener) {
+            return (index, term) -> {
+                if (disk.exchanges() == exchangesSeen) {
+                    digest = digest * 31
+                            + lessor.size() * 7L
+                            + core.accessControl().revision();
+                    for (QuotaUsage usage : store.quotas().list()) {
+                        digest = digest * 31 + usage.toByteString().hashCode();
+                    }
+                } else {
+                    exchangesSeen = disk.exchanges();
+                    digest = invariants.digestAt(index);
+                    scheduler.note(SimMember.this + " has the store of entry " + index);
+                }
+                listener.applied(index, term);
+                observeLeases();
+                invariants.commits(id(), status.term(), index, term);
+                invariants.applies(id(), index, digest);
+            };
+        }
+
+        private final class Connections implements Peers {
+            private final OutgoingSnapshots snapshots;
+
+            Connections(OutgoingSnapshots snapshots) {
+                this.snapshots = snapshots;
+            }
+
+            @Override
+            public void send(List<Message> messages) {
+                List<Message> others = new ArrayList<>(messages);
+                others.removeIf(message -> {
+                    boolean snapshot = message.type() == MessageType.SNAP;
+                    if (snapshot) {
+                        snapshots.send(message, source -> network.sendSnapshot(id(), source));
+                    }
+                    return snapshot;
+                });
+                network.send(id(), others);
+            }
+
+            @Override
+            public int activePeers() {
+                return (int) others().filter(this::isActive).count();
+            }
+
+            @Override
+            public @Nullable Member longestActive(List<Member> members) {
+                return members.stream()
+                        .filter(member -> isActive(member.id()))
+                        .findFirst()
+                        .orElse(null);
+            }
+
+            private LongStream others() {
+                return cluster.view().members().stream().mapToLong(Member::id).filter(member -> member != id());
+            }
+
+            @Override
+            public boolean isActive(long member) {
+                return network.isConnected(id(), member);
+            }
+
+            @Override
+            public boolean isActiveSince(long member, long nanos) {
+                return isActive(member);
+            }
+
+            @Override
+            public void connectTo(Cluster.View view) {
+                // Does nothing: every member that knows an address is answered, so the core has to cope with messages
+                // of removed members.
+            }
+        }
+
+        /** The entries that a member finds in its log must be those that it, or a leader, has written. */
+        private void record(MemoryRaftStorage found) {
+            try {
+                long before = found.firstIndex() - 1;
+                terms.put(before, found.term(before));
+                List<Entry> entries = found.entries(before + 1, found.lastIndex() + 1, Long.MAX_VALUE);
+                invariants.appends(id(), found.term(before), entries);
+                entries.forEach(entry -> terms.put(entry.index(), entry.term()));
+            } catch (StorageException e) {
+                throw new AssertionError("cannot read the start of the log", e);
+            }
+        }
+
+        private boolean receiveSnapshot(Message message, byte[] database) {
+            try {
+                SnapshotSink sink = incoming.receive(message);
+                sink.write(ByteBuffer.wrap(database));
+                sink.commit();
+            } catch (PowerCut | IOException e) {
+                failed(e);
+                return false;
+            }
+            return inbox.deliver(message);
+        }
+
+        SimMember member() {
+            return SimMember.this;
+        }
+
+        boolean isAlive() {
+            return process == this;
+        }
+
+        RaftStatus raftStatus() {
+            return core.raft().status();
+        }
+
+        /** A digest of all changes of the store. */
+        long digest() {
+            return digest;
+        }
+
+        void transferLeadership(long to) {
+            control.transferLeadership(to, Conversions.unheard());
+        }
+
+        /** Decides when linearizable reads may be answered. */
+        ReadGate gate() {
+            return bug.readsWithoutQuorum()
+                    ? completion -> {
+                        if (status.leader() == id()) {
+                            completion.complete(apply.appliedIndex());
+                        } else {
+                            reads.await(completion);
+                        }
+                    }
+                    : reads;
+        }
+
+        /** Proposes on behalf of a user, like the services do. */
+        void propose(InternalRaftRequest.Builder request, String user, Completion<MessageLite> completion) {
+            EtcdError refusal = core.stateMachine().admission().refusal(request);
+            if (refusal != null) {
+                completion.fail(refusal);
+                return;
+            }
+            boolean permitted = !user.equals(Administrator.STRANGER);
+            if (checksUsers()) {
+                request.getHeaderBuilder()
+                        .setUsername(user)
+                        .setAuthRevision(core.accessControl().revision());
+            }
+            proposals.propose(request, completion.after(result -> {
+                if (!permitted && checksUsers()) {
+                    throw new AssertionError("access: a stranger's entry was applied while users were checked");
+                }
+                if (result instanceof QuotaRefusal) {
+                    // To the clients it is like this error: a refusal without any effect.
+                    quotaRefusals++;
+                    completion.fail(EtcdError.REQUEST_TOO_LARGE);
+                } else {
+                    completion.complete(result);
+                }
+            }));
+        }
+
+        /** Whether authentication is enabled as of the last applied entry. */
+        private boolean checksUsers() {
+            return core.accessControl().access().isOn();
+        }
+
+        /** The members that have raised a NOSPACE alarm. */
+        List<Long> noSpace() {
+            return core.stateMachine().alarms().list(AlarmType.NOSPACE).stream()
+                    .map(AlarmMember::getMemberID)
+                    .toList();
+        }
+
+        /** Prevents the member from applying entries for a while. */
+        void stallApply(long nanos) {
+            applySlot.busyUntil(scheduler.now() + nanos);
+        }
+
+        /** Runs a task soon, like a separate thread would. */
+        void execute(Runnable task) {
+            scheduler.at(awakeAt() + scheduler.random().nextLong(100_000), "task", () -> {
+                if (isAlive() && isAwake()) {
+                    task.run();
+                } else if (isAlive()) {
+                    execute(task);
+                }
+            });
+        }
+
+        private SimSlot slot(String name) {
+            return new SimSlot(scheduler, clock, SimMember.this + name, this::isAlive, this::failed);
+        }
+
+        private void failed(Throwable failure) {
+            if (!disk.isCut()) {
+                throw new AssertionError(SimMember.this + " failed", failure);
+            }
+            scheduler.note("power cut at " + SimMember.this);
+            process = null;
+        }
+
+        /** When the process can run again: now, unless it is paused. */
+        long awakeAt() {
+            return Math.max(scheduler.now(), pausedUntil);
+        }
+
+        boolean isAwake() {
+            return awakeAt() == scheduler.now();
+        }
+
+        private void pause(long until) {
+            pausedUntil = until;
+            for (SimSlot each : List.of(raftSlot, logSlot, applySlot, flushSlot, houseSlot)) {
+                each.busyUntil(until);
+            }
+        }
+
+        private int log(long now) throws Exception {
+            int work = core.replication().log().doWork(now);
+            writingSince = now;
+            logSlot.busyUntil(disk.freeAt());
+            return work;
+        }
+
+        private long logBusyNanos(long now) {
+            return disk.freeAt() > scheduler.now() ? now - writingSince : 0;
+        }
+
+        private void record(List<Entry> entries) {
+            if (entries.isEmpty()) {
+                return;
+            }
+            long first = entries.get(0).index();
+            terms.tailMap(first).clear();
+            invariants.appends(id(), terms.getOrDefault(first - 1, 0L), entries);
+            for (Entry entry : entries) {
+                terms.put(entry.index(), entry.term());
+            }
+            if (bug.reconfiguresEarly()) {
+                for (Entry entry : entries) {
+                    if (entry.type() == EntryType.CONF_CHANGE) {
+                        ConfChange change = ConfChangeFormat.decode(entry.data());
+                        inbox.applied(
+                                Message.builder(MessageType.STORAGE_APPLY)
+                                        .entries(List.of(entry))
+                                        .build(),
+                                List.of(change));
+                    }
+                }
+            }
+        }
+
+        private void changed(long revision, List<Event> events) {
+            digest = digest * 31 + revision * 7 + events.hashCode();
+            watches.onEvents(revision, events);
+        }
+
+        private Duty observed(Duty loop) {
+            return new Duty() {
+                @Override
+                public int doWork(long nowNanos) throws Exception {
+                    int work = loop.doWork(nowNanos);
+                    observe();
+                    return work;
+                }
+
+                @Override
+                public long nextDeadlineNanos() {
+                    return loop.nextDeadlineNanos();
+                }
+            };
+        }
+
+        /** Installing a store removes and restores leases; a lease has ended only if it is missing afterwards. */
+        private void observeLeases() {
+            if (lessor.size() < leasesSeen.size()) {
+                Set<Long> now = Arrays.stream(lessor.leases()).boxed().collect(Collectors.toSet());
+                leasesSeen.stream().filter(lease -> !now.contains(lease)).forEach(invariants::ends);
+            }
+            if (lessor.size() != leasesSeen.size()) {
+                leasesSeen = Arrays.stream(lessor.leases()).boxed().collect(Collectors.toSet());
+            }
+        }
+
+        private void observe() {
+            core.raft().checkInvariants();
+            long term = status.term();
+            long commit = status.committedIndex();
+            if (term < termSeen || commit < commitSeen) {
+                throw new AssertionError(SimMember.this + " goes back from term " + termSeen + " to " + term
+                        + " or from commit " + commitSeen + " to " + commit);
+            }
+            termSeen = term;
+            commitSeen = commit;
+            if (status.leader() == id() && term != ledTerm) {
+                ledTerm = term;
+                scheduler.note(SimMember.this + " leads term " + term);
+                invariants.leads(id(), term);
+            }
+        }
+
+        /** Ends leases like a leader that relies on its clock and its memory alone. */
+        private int endLeasesUnconfirmed(long now) {
+            if (status.leader() != id()) {
+                return 0;
+            }
+            for (long lease : lessor.leases()) {
+                try {
+                    leaseEnds.put(
+                            lease,
+                            now
+                                    + TimeUnit.SECONDS.toNanos(
+                                            lessor.timeToLive(lease, now).remainingSeconds()));
+                } catch (LeaseException e) {
+                    // The lessor requires confirmation that the member is still the leader.
+                }
+                if (leaseEnds.getOrDefault(lease, Long.MAX_VALUE) <= now) {
+                    core.replication()
+                            .internalProposer()
+                            .propose(Conversions.proposal(new Request.Revoke(lease), 0), Conversions.unheard());
+                }
+            }
+            return 0;
+        }
+    }
+}

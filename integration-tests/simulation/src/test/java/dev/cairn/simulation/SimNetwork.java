@@ -1,0 +1,243 @@
+package dev.cairn.simulation;
+
+import dev.cairn.peers.MalformedMessageException;
+import dev.cairn.peers.MessageFormat;
+import dev.cairn.peers.SnapshotSource;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
+import dev.cairn.virtual.Partitions;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * The network between members. Each message is encoded in the format of the peer protocol and delivered separately.
+ * Messages are lost, duplicated, reordered and delayed according to {@link Faults}, and lost on links that are cut.
+ */
+final class SimNetwork {
+    /** The fault rates of the network. Immutable. */
+    record Faults(int lossPerMille, int repeatPerMille, int slowPerMille, long slowNanosMax) {
+        static final Faults NONE = new Faults(0, 0, 0, 1);
+    }
+
+    /** The machine that receives a member's messages. */
+    interface Host {
+        /** Whether the member is running. */
+        boolean isRunning();
+
+        /** @return false if the member is not running */
+        boolean receive(Message message);
+
+        /** The last message to this member was lost. */
+        void unreachable(long member);
+
+        /** This member refuses connections. */
+        void gone(long member);
+
+        /** @return false if the snapshot was not accepted */
+        boolean receiveSnapshot(Message message, byte[] database);
+
+        /** The snapshot for this member was lost. */
+        void snapshotLost(long member);
+
+        /** This member has received the snapshot. */
+        void snapshotDelivered(long member);
+    }
+
+    private static final long LATENCY_MIN = 100_000;
+    private static final long LATENCY_RANGE = 1_500_000;
+    private static final long TRANSFER_RANGE = 300_000_000;
+
+    private final SimScheduler scheduler;
+    private final TreeMap<Long, Host> hosts = new TreeMap<>();
+    private final Partitions partitions = new Partitions();
+    private final PlantedBug bug;
+    private Faults faults = Faults.NONE;
+    private Consumer<Message> listener = message -> {};
+    private long lost;
+    private int snapshots;
+
+    SimNetwork(SimScheduler scheduler, PlantedBug bug) {
+        this.scheduler = scheduler;
+        this.bug = bug;
+    }
+
+    void join(long member, Host host) {
+        hosts.put(member, host);
+    }
+
+    void become(Faults newFaults) {
+        faults = newFaults;
+    }
+
+    /** Cuts the link in this direction. */
+    void cut(long from, long to) {
+        partitions.cut(from, to);
+    }
+
+    void healAll() {
+        partitions.healAll();
+    }
+
+    /**
+     * Reports to all connected members that this member's machine refuses connections, or that another host does so on
+     * its behalf.
+     */
+    void refuse(long member) {
+        hosts.forEach((other, host) -> later(() -> {
+            if (other != member && partitions.connects(other, member)) {
+                host.gone(member);
+            }
+        }));
+    }
+
+    long lost() {
+        return lost;
+    }
+
+    boolean isCut(long from, long to) {
+        return partitions.isCut(from, to);
+    }
+
+    /** Whether the link works in both directions. */
+    boolean isConnected(long from, long to) {
+        Host host = hosts.get(to);
+        return host != null && host.isRunning() && partitions.connects(from, to);
+    }
+
+    /** Transmits the messages of a member. */
+    void send(long from, List<Message> messages) {
+        for (Message original : messages) {
+            for (Message message : bug.onSend(from, original)) {
+                transmit(from, message);
+            }
+        }
+    }
+
+    /** Transmits a snapshot. It is delivered completely or not at all, and the sender is notified of the result. */
+    void sendSnapshot(long from, SnapshotSource source) {
+        Message message = source.message();
+        listener.accept(message);
+        byte[] encoded = encode(message);
+        byte[] database;
+        try (InputStream stream = source.open()) {
+            database = stream.readAllBytes();
+        } catch (IOException e) {
+            throw new AssertionError("cannot read a snapshot", e);
+        }
+        long to = message.to();
+        boolean loses = chance(20 * faults.lossPerMille());
+        scheduler.after(LATENCY_MIN + scheduler.random().nextLong(TRANSFER_RANGE), "snapshot", () -> {
+            Host sender = hosts.get(from);
+            Host receiver = hosts.get(to);
+            boolean delivered = !loses
+                    && !isCut(from, to)
+                    && receiver != null
+                    && receiver.receiveSnapshot(decode(encoded), database);
+            source.release(delivered);
+            if (delivered) {
+                snapshots++;
+            } else {
+                lost++;
+            }
+            if (sender != null) {
+                later(() -> {
+                    if (delivered) {
+                        sender.snapshotDelivered(to);
+                    } else {
+                        sender.snapshotLost(to);
+                    }
+                });
+            }
+        });
+    }
+
+    /** The number of delivered snapshots. */
+    int snapshots() {
+        return snapshots;
+    }
+
+    /** Sets the listener that is called with each message before it is transmitted. */
+    void listen(Consumer<Message> newListener) {
+        listener = newListener;
+    }
+
+    private void transmit(long from, Message message) {
+        listener.accept(message);
+        long to = message.to();
+        boolean loses = chance(faults.lossPerMille());
+        if (isCut(from, to) || loses || !hosts.containsKey(to)) {
+            lose(from, message);
+            return;
+        }
+        byte[] bytes = encode(message);
+        // Forwarded proposals are never duplicated, since a duplicate would be a second proposal, for etcd's members
+        // too. In reality this does not happen: connections do not duplicate messages, and no member sends a proposal
+        // twice.
+        boolean mayRepeat = message.type() != MessageType.PROP;
+        int copies = mayRepeat && chance(faults.repeatPerMille()) ? 2 : 1;
+        for (int i = 0; i < copies; i++) {
+            long delay = LATENCY_MIN + scheduler.random().nextLong(LATENCY_RANGE);
+            if (chance(faults.slowPerMille())) {
+                delay += scheduler.random().nextLong(faults.slowNanosMax());
+            }
+            scheduler.after(delay, "deliver", () -> deliver(from, to, bytes));
+        }
+    }
+
+    private void deliver(long from, long to, byte[] bytes) {
+        Message message = decode(bytes);
+        Host host = hosts.get(to);
+        if (isCut(from, to) || host == null) {
+            lose(from, message);
+            return;
+        }
+        for (Message changed : bug.onReceive(to, message)) {
+            if (!host.receive(changed)) {
+                lose(from, changed);
+            }
+        }
+    }
+
+    /** The sender is notified of a lost message after a delay, and not in all cases. */
+    private void lose(long from, Message message) {
+        lost++;
+        Host sender = hosts.get(from);
+        if (sender == null) {
+            return;
+        }
+        if (message.type() == MessageType.SNAP) {
+            later(() -> sender.snapshotLost(message.to()));
+        } else if (chance(300)) {
+            later(() -> sender.unreachable(message.to()));
+        }
+    }
+
+    private void later(Runnable report) {
+        scheduler.after(scheduler.random().nextLong(LATENCY_RANGE), "report", report);
+    }
+
+    private boolean chance(int perMille) {
+        return perMille > 0 && scheduler.random().nextInt(1000) < perMille;
+    }
+
+    private static byte[] encode(Message message) {
+        ByteBuf buffer = Unpooled.buffer(MessageFormat.sizeOf(message));
+        MessageFormat.write(message, buffer);
+        byte[] bytes = new byte[buffer.readableBytes()];
+        buffer.readBytes(bytes);
+        return bytes;
+    }
+
+    private static Message decode(byte[] bytes) {
+        try {
+            return MessageFormat.read(Unpooled.wrappedBuffer(bytes), bytes.length);
+        } catch (MalformedMessageException e) {
+            throw new AssertionError("a member cannot read what another has sent", e);
+        }
+    }
+}

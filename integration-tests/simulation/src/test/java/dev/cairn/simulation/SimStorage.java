@@ -1,0 +1,159 @@
+package dev.cairn.simulation;
+
+import dev.cairn.backup.install.IncomingSnapshots;
+import dev.cairn.backup.recovery.Recovery;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.files.Directories;
+import dev.cairn.member.RecoveredState;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.snapshot.ReceivedStores;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.HardState;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.virtual.PowerCutDisk;
+import dev.cairn.wal.EntrySink;
+import dev.cairn.wal.SnapListener;
+import dev.cairn.wal.WalDirectory;
+import dev.cairn.wal.WalListener;
+import dev.cairn.wal.WalOptions;
+import dev.cairn.wal.WalReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/**
+ * The data directory of a simulated member, on a {@link PowerCutDisk}. The server's own {@link Recovery} opens it. The
+ * contents of a store are in memory, and its file holds only their number: so a store is created, renamed and lost
+ * with its file.
+ */
+final class SimStorage {
+    /** Small, so that new segments are started often. */
+    private static final long SEGMENT_BYTES = 64 << 10;
+
+    private final PowerCutDisk disk;
+    private final Recovery.Paths paths;
+    private final List<MemoryBackend.Disk> contents = new ArrayList<>();
+
+    SimStorage(PowerCutDisk disk) {
+        this.disk = disk;
+        paths = new Recovery.Paths(root().resolve("wal"), root().resolve("snap"), root().resolve("lmdb"));
+    }
+
+    private Path root() {
+        return disk.fileSystem().getPath("/");
+    }
+
+    /** Founds, joins or restarts, depending on the contents of the disk. */
+    RecoveredState open(ServerConfig config, MemberIdentity identity, List<Member> founders, PlantedBug bug)
+            throws IOException, StartException {
+        // No helper for segments, since it would be another thread; the log works without one.
+        WalOptions log = WalOptions.of(task -> {}, WalListener.NONE).withSegmentBytes(SEGMENT_BYTES);
+        Recovery recovery = new Recovery(config, paths, store(paths.lmdb()), this::store, log, SnapListener.NONE);
+        if (WalDirectory.exists(paths.wal())) {
+            return plant(bug, recovery.restart());
+        }
+        Files.createDirectories(paths.snap());
+        Files.createDirectories(paths.lmdb());
+        Directories.sync(root());
+        return recovery.create(identity, founders);
+    }
+
+    IncomingSnapshots incoming(RecoveredState state) {
+        return new IncomingSnapshots(
+                state.identity(),
+                state.snapshots(),
+                paths.snap(),
+                root(),
+                this::store,
+                Runnable::run,
+                ReceivedStores.Listener.NONE);
+    }
+
+    private StoreOptions store(Path directory) {
+        return StoreOptions.of(
+                        tables -> SimBackend.on(contents(directory), disk).open(tables))
+                .withCompaction(100, 1_000_000)
+                .withIndexBytesMax(20_000);
+    }
+
+    /** Creates the file of a new store durably, as LMDB's backend does. */
+    private MemoryBackend.Disk contents(Path directory) {
+        Path file = directory.resolve("data.mdb");
+        try {
+            if (!Files.exists(file) || Files.size(file) == 0) {
+                contents.add(new MemoryBackend.Disk());
+                try (FileChannel channel =
+                        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+                    channel.write(ByteBuffer.allocate(Integer.BYTES).putInt(0, contents.size() - 1));
+                    channel.force(true);
+                }
+                Directories.sync(directory);
+            }
+            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+                ByteBuffer number = ByteBuffer.allocate(Integer.BYTES);
+                channel.read(number);
+                return contents.get(number.getInt(0));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Changes what the recovery has found. */
+    private RecoveredState plant(PlantedBug bug, RecoveredState found) throws IOException {
+        if (bug.keepsReplacedEntries()) {
+            found.raftStorage().append(replacedEntries(found));
+        }
+        HardState logged = found.hardState();
+        HardState changed = bug.onRestart(logged);
+        MvccStore store = bug.onStore(found.store(), logged.commit(), () -> MvccStore.open(store(paths.lmdb())));
+        if (changed.equals(logged) && store == found.store()) {
+            return found;
+        }
+        long commit = Math.max(changed.commit(), store.appliedState().index());
+        found.raftStorage().setHardState(new HardState(changed.term(), changed.vote(), commit));
+        return new RecoveredState(
+                found.identity(),
+                found.walDirectory(),
+                found.wal(),
+                changed,
+                found.raftStorage(),
+                store,
+                found.snapshots(),
+                found.snapshotIndex(),
+                found.alone());
+    }
+
+    /** The entries in the files that a later write has cut off. */
+    private List<Entry> replacedEntries(RecoveredState found) throws IOException {
+        TreeMap<Long, Entry> entries = new TreeMap<>();
+        SnapshotMetadata start = WalReader.newestSnapshot(paths.wal()).orElse(SnapshotMetadata.EMPTY);
+        try (WalReader reader = WalReader.open(paths.wal(), start.index(), start.term())) {
+            reader.read(new EntrySink() {
+                @Override
+                public void entry(Entry entry) {
+                    entries.put(entry.index(), entry);
+                }
+
+                @Override
+                public void restart() {
+                    entries.clear();
+                }
+            });
+        }
+        return List.copyOf(
+                entries.tailMap(found.raftStorage().lastIndex(), false).values());
+    }
+}

@@ -1,0 +1,109 @@
+package dev.cairn.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.testing.Seed;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Goal: no sequence of faults makes a cluster lose, reorder or invent data, and the cluster works again after the
+ * faults have ended.
+ *
+ * <p>Method: simulated clusters from seeds. {@code -Dcairn.seed=<seed>} repeats one of them,
+ * {@code -Dcairn.sim.seconds=<seconds>} simulates new ones for this time.
+ */
+class SimulationTest {
+    private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120);
+
+    /** Seeds that have found bugs. */
+    private static final long[] FOUND = {-1516479442953224924L, 31, 44, 226};
+
+    private static final int FIXED = 20;
+
+    @Test
+    void shouldKeepAllPromisesUnderFaults() {
+        Long given = Long.getLong("cairn.seed");
+        if (given != null) {
+            System.out.println(run(given));
+            return;
+        }
+        for (long seed : FOUND) {
+            run(seed);
+        }
+        List<Simulation.Outcome> outcomes = new ArrayList<>();
+        for (long seed = 1; seed <= FIXED; seed++) {
+            outcomes.add(run(seed));
+        }
+        // A simulation without events finds no bugs.
+        assertThat(outcomes).anyMatch(outcome -> outcome.unknown() > 0);
+        // Neither does one in which most requests fail.
+        assertThat(outcomes.stream().mapToLong(Simulation.Outcome::unknown).sum())
+                .isLessThan(outcomes.stream()
+                                .mapToLong(Simulation.Outcome::operations)
+                                .sum()
+                        / 5);
+        assertThat(outcomes).anyMatch(outcome -> outcome.terms() > 3);
+        assertThat(outcomes).anyMatch(outcome -> outcome.lostMessages() > 100);
+        assertThat(outcomes).anyMatch(outcome -> outcome.losses() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.changes() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.snapshots() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.compactions() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.refusals() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.alarms() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.quotaRefusals() > 0);
+        assertThat(outcomes).allMatch(outcome -> outcome.told() > 0);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("simulation")
+    void shouldKeepAllPromisesWithFreshSeeds() {
+        if (Seed.isGiven()) {
+            return;
+        }
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        Random fresh = new Random(Seed.choose());
+        int runs = 0;
+        long committed = 0;
+        long snapshots = 0;
+        long compactions = 0;
+        while (System.nanoTime() < end) {
+            Simulation.Outcome outcome = run(fresh.nextLong());
+            committed += outcome.committed();
+            snapshots += outcome.snapshots();
+            compactions += outcome.compactions();
+            runs++;
+        }
+        System.out.println("simulated " + runs + " clusters from fresh seeds: " + committed + " entries committed, "
+                + snapshots + " snapshots installed, " + compactions + " compactions");
+        // A simulation without events finds no bugs.
+        assertThat(committed).isGreaterThan(100L * runs);
+    }
+
+    @Test
+    void shouldDoTheSameForTheSameSeed() {
+        for (long seed = 1; seed <= 3; seed++) {
+            Simulation.Outcome first = run(seed);
+            Simulation.Outcome second = run(seed);
+            assertThat(second).as("seed %s", seed).isEqualTo(first);
+        }
+    }
+
+    private static Simulation.Outcome run(long seed) {
+        Simulation simulation = new Simulation(seed);
+        try {
+            return simulation.run();
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(
+                    simulation + " failed: " + e.getMessage() + "\nthe end of what happened:\n" + simulation.trace()
+                            + "\nrun again: ./mvnw test -pl integration-tests/simulation -am -Dsurefire.failIfNoSpecifiedTests=false"
+                            + " -Dtest=SimulationTest -Dcairn.seed=" + seed,
+                    e);
+        }
+    }
+}

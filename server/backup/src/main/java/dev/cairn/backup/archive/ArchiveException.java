@@ -1,0 +1,17 @@
+package dev.cairn.backup.archive;
+
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** A backup directory is damaged, or does not contain the required data. The message names the place. */
+public final class ArchiveException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    public ArchiveException(String problem) {
+        super(problem);
+    }
+
+    ArchiveException(Path file, long offset, String problem) {
+        super(file + ": offset " + offset + ": " + problem);
+    }
+}

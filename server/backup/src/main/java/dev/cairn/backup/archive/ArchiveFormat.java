@@ -1,0 +1,214 @@
+package dev.cairn.backup.archive;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.snapshot.RevisionTail;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The binary format of a segment. Stateless. All integers are big-endian; every CRC is CRC-32C. The numbers are lengths
+ * in bytes.
+ *
+ * <pre>
+ * segment   header, then groups
+ * header    "CAIRNREV" | version 4 (1) | zero 4 | cluster 8 | member 8 | line 8 | after 8 | created 8 | zero 4
+ *           | CRC of everything before in the header 4
+ * group     "GRUP" | body length 4 | rows 4 | leases 4 | number of the group in the segment, from 0, 8
+ *           | complete 8 | time 8 | CRC of the body 4 | CRC of everything before in the group 4 | body
+ * body      rows, then leases
+ * row       main 8 | sub 4 | 1 for a tombstone, else 0, 1 | length 4 | key-value as in etcd's bucket "key"
+ * lease     id 8 | length 4 | value as in etcd's bucket "lease"
+ * </pre>
+ *
+ * <p><b>After a crash.</b> A segment is only appended to, and a later run never continues it. So damage by a crash
+ * extends from one place to the end of the file: {@link SegmentReader} uses the data before it and reports where it
+ * stopped. Data that was not synced has been archived again in another segment. Whether any is missing shows when the
+ * later revisions are looked up.
+ */
+final class ArchiveFormat {
+    static final int HEADER_BYTES = 64;
+    static final int GROUP_BYTES = 48;
+
+    /** The same limit as in the database reader: far above what etcd accepts in a request. */
+    static final int BODY_BYTES_MAX = 512 << 20;
+
+    private static final long MAGIC = 0x434149524e524556L;
+    private static final int VERSION = 1;
+    private static final int GROUP_MARK = 0x47525550;
+    private static final int ROW_BYTES = Long.BYTES + Integer.BYTES + 1 + Integer.BYTES;
+    private static final int LEASE_BYTES = Long.BYTES + Integer.BYTES;
+
+    private ArchiveFormat() {}
+
+    /** The header of a group. */
+    record GroupHeader(int bodyBytes, int rows, int leases, long number, long complete, long time, int bodyCrc) {}
+
+    /** The bytes are not in the expected format. */
+    static final class FormatException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        FormatException(String problem) {
+            super(problem);
+        }
+    }
+
+    static ByteBuffer encode(SegmentHeader header) {
+        ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES);
+        bytes.putLong(MAGIC).putInt(VERSION).putInt(0);
+        bytes.putLong(header.cluster()).putLong(header.member()).putLong(header.line());
+        bytes.putLong(header.after()).putLong(header.created());
+        return seal(bytes.putInt(0)).flip();
+    }
+
+    static SegmentHeader segmentHeader(ByteBuffer bytes) throws FormatException {
+        if (bytes.getLong(0) != MAGIC) {
+            throw new FormatException("not an archive segment");
+        }
+        if (bytes.getInt(8) != VERSION) {
+            throw new FormatException("unsupported version " + bytes.getInt(8) + ", expected " + VERSION);
+        }
+        checkSeal(bytes);
+        return new SegmentHeader(
+                bytes.getLong(16), bytes.getLong(24), bytes.getLong(32), bytes.getLong(40), bytes.getLong(48));
+    }
+
+    /** Encodes the header and the body. */
+    static ByteBuffer encode(Group group, long number) {
+        long body = 0;
+        for (RevisionTail.Row row : group.rows()) {
+            body += ROW_BYTES + row.keyValue().size();
+        }
+        for (Group.LeaseRow lease : group.leases()) {
+            body += LEASE_BYTES + lease.value().size();
+        }
+        if (body > BODY_BYTES_MAX) {
+            throw new IllegalArgumentException("group of " + body + " bytes exceeds " + BODY_BYTES_MAX);
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(GROUP_BYTES + (int) body);
+        bytes.position(GROUP_BYTES);
+        for (RevisionTail.Row row : group.rows()) {
+            bytes.putLong(row.revision().main())
+                    .putInt(Math.toIntExact(row.revision().sub()));
+            bytes.put((byte) (row.tombstone() ? 1 : 0));
+            put(bytes, row.keyValue());
+        }
+        for (Group.LeaseRow lease : group.leases()) {
+            put(bytes.putLong(lease.id()), lease.value());
+        }
+        int bodyCrc = crc(bytes.duplicate().position(GROUP_BYTES).limit(bytes.capacity()));
+        bytes.clear();
+        bytes.putInt(GROUP_MARK).putInt((int) body);
+        bytes.putInt(group.rows().size()).putInt(group.leases().size());
+        bytes.putLong(number).putLong(group.complete()).putLong(group.time()).putInt(bodyCrc);
+        return seal(bytes).clear();
+    }
+
+    private static void put(ByteBuffer to, ByteString value) {
+        to.putInt(value.size());
+        value.copyTo(to);
+    }
+
+    /**
+     * Decodes the header of a group and checks it completely.
+     *
+     * @param bytes the bytes of the header
+     */
+    static GroupHeader groupHeader(ByteBuffer bytes) throws FormatException {
+        if (bytes.getInt(0) != GROUP_MARK) {
+            throw new FormatException("missing group header");
+        }
+        checkSeal(bytes);
+        GroupHeader header = new GroupHeader(
+                bytes.getInt(4),
+                bytes.getInt(8),
+                bytes.getInt(12),
+                bytes.getLong(16),
+                bytes.getLong(24),
+                bytes.getLong(32),
+                bytes.getInt(40));
+        if (header.bodyBytes < 0
+                || header.bodyBytes > BODY_BYTES_MAX
+                || header.rows < 0
+                || header.leases < 0
+                || (long) header.rows * ROW_BYTES + (long) header.leases * LEASE_BYTES > header.bodyBytes) {
+            throw new FormatException("invalid group header: " + header.rows + " rows and " + header.leases
+                    + " leases in " + header.bodyBytes + " bytes");
+        }
+        return header;
+    }
+
+    /**
+     * Decodes the body of a group.
+     *
+     * @param last the last row of the previous group, which must come before the first row of this one
+     */
+    static Group group(GroupHeader header, ByteBuffer body, @Nullable Revision last) throws FormatException {
+        if (crc(body.duplicate()) != header.bodyCrc) {
+            throw new FormatException("group checksum mismatch");
+        }
+        Revision before = last;
+        List<RevisionTail.Row> rows = new ArrayList<>(header.rows);
+        for (int i = 0; i < header.rows; i++) {
+            need(body, ROW_BYTES);
+            Revision revision = new Revision(body.getLong(), body.getInt());
+            int tombstone = body.get();
+            if (tombstone != 0 && tombstone != 1) {
+                throw new FormatException("invalid kind " + tombstone + " at revision " + revision);
+            }
+            if (before != null && revision.compareTo(before) <= 0) {
+                throw new FormatException("revisions out of order: " + revision + " after " + before);
+            }
+            before = revision;
+            rows.add(new RevisionTail.Row(revision, tombstone == 1, value(body)));
+        }
+        List<Group.LeaseRow> leases = new ArrayList<>(header.leases);
+        for (int i = 0; i < header.leases; i++) {
+            need(body, LEASE_BYTES);
+            leases.add(new Group.LeaseRow(body.getLong(), value(body)));
+        }
+        if (body.hasRemaining()) {
+            throw new FormatException(body.remaining() + " trailing bytes in group");
+        }
+        return new Group(header.time, header.complete, rows, leases);
+    }
+
+    private static ByteString value(ByteBuffer body) throws FormatException {
+        int length = body.getInt();
+        if (length < 0) {
+            throw new FormatException("invalid value length " + length);
+        }
+        need(body, length);
+        ByteString value = ByteString.copyFrom(body.slice(body.position(), length));
+        body.position(body.position() + length);
+        return value;
+    }
+
+    private static void need(ByteBuffer body, int bytes) throws FormatException {
+        if (body.remaining() < bytes) {
+            throw new FormatException("truncated row");
+        }
+    }
+
+    /** Appends the CRC of everything before the position. */
+    private static ByteBuffer seal(ByteBuffer bytes) {
+        int at = bytes.position();
+        return bytes.putInt(crc(bytes.duplicate().position(0).limit(at)));
+    }
+
+    private static void checkSeal(ByteBuffer header) throws FormatException {
+        int at = header.limit() - Integer.BYTES;
+        if (crc(header.duplicate().position(0).limit(at)) != header.getInt(at)) {
+            throw new FormatException("header checksum mismatch");
+        }
+    }
+
+    private static int crc(ByteBuffer bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes);
+        return (int) crc.getValue();
+    }
+}

@@ -1,0 +1,262 @@
+package dev.cairn.backup.archive;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file names in the backup directory of one cluster. Immutable; each call reads the directory again.
+ *
+ * <pre>
+ * BACKUP-DIR/CLUSTER/        one directory per cluster, named by its ID in hex
+ *   20261122T031500Z-0000000000000004711-LINE.db
+ *                            full backup: time in UTC, newest revision, line (omitted without an archive)
+ *   MEMBER.part              a full backup that this member is writing, or has not finished
+ *   archive/0000000000000004712-LINE-MEMBER-1795317300123.log
+ *                            segment: first revision that it may contain, line, and the member and time of its creation
+ * </pre>
+ *
+ * <p>IDs and lines have 16 hex digits and revisions have 19 decimal digits, so that names sort by their content. Files
+ * with other names are neither read nor removed.
+ */
+public final class BackupDirectory {
+    private static final Pattern FULL = Pattern.compile("(\\d{8}T\\d{6}Z)-(\\d{19})(?:-([0-9a-f]{16}))?\\.db");
+    private static final Pattern SEGMENT = Pattern.compile("(\\d{19})-([0-9a-f]{16})-([0-9a-f]{16})-(\\d{1,18})\\.log");
+    private static final Pattern CLUSTER = Pattern.compile("[0-9a-f]{16}");
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'");
+
+    private final Path top;
+    private final Path path;
+
+    private BackupDirectory(Path top, Path path) {
+        this.top = top;
+        this.path = path;
+    }
+
+    /**
+     * A full backup.
+     *
+     * @param time a whole second, not before the time of the content
+     * @param revision the newest revision in the backup
+     * @param line the line of the archive that continues it; empty if there was no archive
+     */
+    public record Full(Path file, Instant time, long revision, OptionalLong line) {}
+
+    /**
+     * A segment of the archive.
+     *
+     * @param after the segment contains revisions after this one
+     * @param created the time of creation, by the clock of the member that created it
+     */
+    public record Segment(Path file, long after, long line, long member, long created) {}
+
+    /** The directory of a cluster within a backup directory. */
+    public static BackupDirectory of(Path top, long cluster) {
+        return new BackupDirectory(top, top.resolve(hex(cluster)));
+    }
+
+    /**
+     * Finds the cluster in a directory given by an operator: a backup directory with one cluster, or the directory of a
+     * cluster.
+     *
+     * @throws ArchiveException when there is no cluster, or more than one
+     */
+    public static BackupDirectory find(Path named) throws IOException {
+        List<Path> clusters = new ArrayList<>();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(named)) {
+            for (Path entry : entries) {
+                if (CLUSTER.matcher(nameOf(entry)).matches() && Files.isDirectory(entry)) {
+                    clusters.add(entry);
+                }
+            }
+        } catch (NotDirectoryException e) {
+            throw new ArchiveException(named + " is not a backup directory");
+        }
+        if (clusters.size() == 1) {
+            return new BackupDirectory(named, clusters.get(0));
+        }
+        BackupDirectory itself = new BackupDirectory(named, named);
+        if (clusters.isEmpty() && !itself.fulls().isEmpty()) {
+            return itself;
+        }
+        throw new ArchiveException(
+                clusters.isEmpty()
+                        ? named + " has no full backup"
+                        : named + " has backups of " + clusters.size() + " clusters; specify one of them: "
+                                + clusters.stream().sorted().toList());
+    }
+
+    /**
+     * Creates the missing directories below the backup directory. The backup directory itself must exist, so that
+     * nothing is written to the mount point of a file system that is not mounted.
+     */
+    public void prepare() throws IOException {
+        if (!Files.isDirectory(top)) {
+            throw new NoSuchFileException(top.toString(), null, "backup directory does not exist");
+        }
+        makeDirectory(path);
+        makeDirectory(archive());
+    }
+
+    private static void makeDirectory(Path directory) throws IOException {
+        try {
+            Files.createDirectory(
+                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            sync(Objects.requireNonNull(directory.toAbsolutePath().getParent()));
+        } catch (FileAlreadyExistsException e) {
+            // Another member or an earlier run has created it.
+            if (!Files.isDirectory(directory)) {
+                throw e;
+            }
+        }
+    }
+
+    /** Makes created, renamed and removed directory entries durable. */
+    public static void sync(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    /** The directory of the full backups. */
+    public Path path() {
+        return path;
+    }
+
+    /** The directory of the segments. */
+    public Path archive() {
+        return path.resolve("archive");
+    }
+
+    /**
+     * The temporary file for a member's next full backup. Each attempt overwrites it, so there is at most one per
+     * member.
+     */
+    public Path part(long member) {
+        return path.resolve(hex(member) + ".part");
+    }
+
+    /** The file name of a finished full backup. */
+    public Path full(Instant time, long revision, OptionalLong line) {
+        String at = TIME.format(LocalDateTime.ofInstant(time, ZoneOffset.UTC));
+        return path.resolve(
+                at + '-' + decimal(revision) + (line.isPresent() ? '-' + hex(line.getAsLong()) : "") + ".db");
+    }
+
+    /** The file name of a new segment. */
+    public Path segment(SegmentHeader header) {
+        return archive()
+                .resolve(decimal(header.after() + 1) + '-' + hex(header.line()) + '-' + hex(header.member()) + '-'
+                        + header.created() + ".log");
+    }
+
+    /** All full backups, oldest first; empty when the directory does not exist. */
+    public List<Full> fulls() throws IOException {
+        List<Full> found = new ArrayList<>();
+        for (Path file : files(path)) {
+            Full full = fullOf(file);
+            if (full != null) {
+                found.add(full);
+            }
+        }
+        found.sort(Comparator.comparing(Full::time).thenComparing(Full::revision));
+        return found;
+    }
+
+    /** All segments in the order of their names, which is by revision, then by line. */
+    public List<Segment> segments() throws IOException {
+        List<Segment> found = new ArrayList<>();
+        for (Path file : files(archive())) {
+            Matcher name = SEGMENT.matcher(nameOf(file));
+            if (name.matches()) {
+                long first = revision(name.group(1));
+                if (first > 0) {
+                    found.add(new Segment(
+                            file,
+                            first - 1,
+                            Long.parseUnsignedLong(name.group(2), 16),
+                            Long.parseUnsignedLong(name.group(3), 16),
+                            Long.parseLong(name.group(4))));
+                }
+            }
+        }
+        found.sort(Comparator.comparing(segment -> nameOf(segment.file())));
+        return found;
+    }
+
+    private static List<Path> files(Path directory) throws IOException {
+        List<Path> files = new ArrayList<>();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+            entries.forEach(files::add);
+        } catch (NoSuchFileException e) {
+            return List.of();
+        } catch (java.nio.file.DirectoryIteratorException e) {
+            throw e.getCause();
+        }
+        return files;
+    }
+
+    private static @Nullable Full fullOf(Path file) {
+        Matcher name = FULL.matcher(nameOf(file));
+        if (!name.matches()) {
+            return null;
+        }
+        long revision = revision(name.group(2));
+        if (revision < 0) {
+            return null;
+        }
+        try {
+            Instant time = LocalDateTime.parse(name.group(1), TIME).toInstant(ZoneOffset.UTC);
+            String line = name.group(3);
+            return new Full(
+                    file,
+                    time,
+                    revision,
+                    line == null ? OptionalLong.empty() : OptionalLong.of(Long.parseUnsignedLong(line, 16)));
+        } catch (DateTimeException e) {
+            return null;
+        }
+    }
+
+    /** Returns -1 when the 19 digits exceed the range of a revision. */
+    private static long revision(String digits) {
+        try {
+            return Long.parseLong(digits);
+        } catch (NumberFormatException e) {
+            return -1;
+        }
+    }
+
+    private static String nameOf(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
+    private static String decimal(long revision) {
+        return String.format("%019d", revision);
+    }
+
+    /** Formats an ID for file names. */
+    public static String hex(long id) {
+        return String.format("%016x", id);
+    }
+}

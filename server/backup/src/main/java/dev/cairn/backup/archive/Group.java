@@ -1,0 +1,20 @@
+package dev.cairn.backup.archive;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.snapshot.RevisionTail;
+import java.util.List;
+
+/**
+ * Revisions that were archived together. Immutable.
+ *
+ * @param time milliseconds since 1970 by the leader's clock. Everything in this group and in earlier ones was committed
+ *     by then.
+ * @param complete all revisions up to this one are complete with this group. Later rows belong to a revision that
+ *     continues in the next group.
+ * @param rows in the order of revisions; empty if the group only records that nothing was written until its time
+ * @param leases the lease table's rows for the leases of these keys, at the time of archiving
+ */
+public record Group(long time, long complete, List<RevisionTail.Row> rows, List<LeaseRow> leases) {
+    /** @param value the value in etcd's bucket {@code lease} */
+    public record LeaseRow(long id, ByteString value) {}
+}

@@ -1,0 +1,12 @@
+package dev.cairn.backup.archive;
+
+/**
+ * The header of a segment. Immutable.
+ *
+ * @param cluster the cluster that was archived
+ * @param member the member that wrote the segment
+ * @param line the stretch of history without a gap to which the segment belongs
+ * @param after all rows are after this revision
+ * @param created milliseconds since 1970, by the member's clock
+ */
+public record SegmentHeader(long cluster, long member, long line, long after, long created) {}

@@ -1,0 +1,67 @@
+package dev.cairn.backup.directory;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.ConfChangeFormat;
+import dev.cairn.raft.message.ConfChangeType;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * {@code --force-new-cluster}: generates the entries that make this member the only one of its cluster when all other
+ * members are lost. All entries in its log count as committed, because acknowledged entries may exist nowhere else.
+ * Stateless.
+ */
+public final class ForceNewCluster {
+    private static final Logger LOG = LoggerFactory.getLogger(ForceNewCluster.class);
+
+    private ForceNewCluster() {}
+
+    /**
+     * Returns the entries to append to the log, which remove all other members; none when there are no others.
+     *
+     * @param applied the members according to the store
+     * @param unapplied the entries after the applied index
+     */
+    public static List<Entry> entries(
+            Cluster.View applied, List<Entry> unapplied, long self, long term, long lastIndex) {
+        TreeSet<Long> others = new TreeSet<>(Long::compareUnsigned);
+        applied.members().stream().map(Member::id).forEach(others::add);
+        for (Entry entry : unapplied) {
+            if (entry.type() == EntryType.CONF_CHANGE) {
+                ConfChange change = ConfChangeFormat.decode(entry.data());
+                switch (change.type()) {
+                    case ADD_NODE, ADD_LEARNER_NODE -> others.add(change.nodeId());
+                    case REMOVE_NODE -> others.remove(change.nodeId());
+                    case UPDATE_NODE -> {
+                        // Does not add or remove a member.
+                    }
+                }
+            }
+        }
+        others.remove(self);
+        others.remove(0L);
+        List<Entry> entries = new ArrayList<>();
+        for (long other : others) {
+            ConfChange change = new ConfChange(0, ConfChangeType.REMOVE_NODE, other, ByteString.EMPTY);
+            entries.add(new Entry(
+                    term, lastIndex + 1 + entries.size(), EntryType.CONF_CHANGE, ConfChangeFormat.encode(change)));
+        }
+        LOG.atWarn()
+                .setMessage("forcing a new cluster with this member only")
+                .addKeyValue("local-member-id", MemberIdentity.hex(self))
+                .addKeyValue(
+                        "removed-member-ids",
+                        others.stream().map(MemberIdentity::hex).toList())
+                .log();
+        return entries;
+    }
+}

@@ -1,0 +1,61 @@
+package dev.cairn.backup.schedule;
+
+import dev.cairn.backup.archive.BackupDirectory.Full;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+
+/**
+ * Decides when a full backup is due. Confined to one thread at a time; reads no clock.
+ *
+ * <p>The decision is based on the newest backup in the directory, whichever member has written it. So neither a restart
+ * nor a change of the leader skips or duplicates a backup. Backups that are dated more than one interval in the future
+ * are ignored, because the clock that dated them was wrong.
+ */
+final class BackupSchedule {
+    /** The pause after a failed attempt, unless the interval is shorter. */
+    static final Duration RETRY = Duration.ofMinutes(1);
+
+    private final Duration interval;
+    private long failures;
+    private long retryNanos;
+
+    BackupSchedule(Duration interval) {
+        this.interval = interval;
+    }
+
+    /**
+     * Whether a full backup is due.
+     *
+     * @param present the full backups in the directory
+     * @param line the current line of the archive, which needs a full backup of the same line; empty when there is no
+     *     archive
+     */
+    boolean isDue(Instant now, long nowNanos, List<Full> present, OptionalLong line) {
+        if (failures > 0 && nowNanos - retryNanos < 0) {
+            return false;
+        }
+        if (line.isPresent() && present.stream().noneMatch(full -> full.line().equals(line))) {
+            return true;
+        }
+        Instant believed = now.plus(interval);
+        return present.stream()
+                .map(Full::time)
+                .filter(time -> !time.isAfter(believed))
+                .max(Instant::compareTo)
+                .map(last -> !now.isBefore(last.plus(interval)))
+                .orElse(true);
+    }
+
+    void failed(long nowNanos) {
+        failures++;
+        Duration pause = interval.compareTo(RETRY) < 0 ? interval : RETRY;
+        retryNanos = nowNanos + Objects.requireNonNull(pause).toNanos();
+    }
+
+    void succeeded() {
+        failures = 0;
+    }
+}

@@ -1,0 +1,101 @@
+package dev.cairn.backup.schedule;
+
+import dev.cairn.backup.DatabaseExport;
+import dev.cairn.backup.DatabaseFile;
+import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.bbolt.BoltFile;
+import dev.cairn.mvcc.store.MvccStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.OptionalLong;
+import java.util.concurrent.CancellationException;
+
+/**
+ * Writes one full backup in etcd's snapshot format: to a temporary file, which is synced, verified by reading it again,
+ * and renamed. The store is read as for a client's snapshot (docs/decisions/0004), without long transactions and
+ * without delaying requests. Stateless. Runs on the caller's thread, possibly for a long time.
+ */
+final class FullBackup {
+    /** The most bytes that one measuring step reads; it counts towards the rate limit. */
+    private static final long MEASURED_BYTES = 256 << 10;
+
+    private FullBackup() {}
+
+    /** A written and verified backup. */
+    record Result(Path file, Instant time, long revision, long bytes) {}
+
+    /**
+     * Writes a backup.
+     *
+     * @param line the line of the archive that continues the backup
+     * @throws IOException when the backup could not be written or did not pass the verification; the file is then
+     *     removed
+     * @throws CancellationException when the backup has been cancelled
+     */
+    static Result take(
+            MvccStore store, BackupDirectory directory, long member, OptionalLong line, RateLimit rate, Clock clock)
+            throws IOException {
+        directory.prepare();
+        Path part = directory.part(member);
+        try {
+            Writing writing = new Writing(rate, clock);
+            DatabaseExport.Written written = DatabaseExport.writeSnapshot(store, part, writing);
+            verify(part, rate);
+            // An unused store has revision 1.
+            long revision = Math.max(1, written.revision());
+            Path file = directory.full(writing.time, revision, line);
+            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+            BackupDirectory.sync(directory.path());
+            return new Result(file, writing.time, revision, written.bytes());
+        } finally {
+            Files.deleteIfExists(part);
+        }
+    }
+
+    private static final class Writing implements DatabaseExport.Progress {
+        private final RateLimit rate;
+        private final Clock clock;
+        private Instant time = Instant.EPOCH;
+        private long before;
+
+        Writing(RateLimit rate, Clock clock) {
+            this.rate = rate;
+            this.clock = clock;
+        }
+
+        @Override
+        public void begun() {
+            // File names contain whole seconds. Rounding up ensures that the content is not newer than the name says.
+            time = clock.instant().plusMillis(999).truncatedTo(ChronoUnit.SECONDS);
+        }
+
+        @Override
+        public void measured() {
+            rate.took(MEASURED_BYTES);
+        }
+
+        @Override
+        public void written(long bytes, long allBytes) {
+            rate.took(bytes - before);
+            before = bytes;
+        }
+    }
+
+    /** Reads the whole file again: first to verify the digest, then to check every page. */
+    private static void verify(Path part, RateLimit rate) throws IOException {
+        long[] before = new long[1];
+        DatabaseFile.open(part, false, (step, done, all) -> {
+                    rate.took(Math.max(0, done - before[0]));
+                    before[0] = done;
+                })
+                .close();
+        try (BoltFile file = BoltFile.open(part)) {
+            file.check();
+        }
+    }
+}

@@ -1,0 +1,233 @@
+package dev.cairn.backup.schedule;
+
+import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.archive.BackupDirectory.Full;
+import dev.cairn.config.BackupSettings;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.telemetry.metrics.BackupMetrics;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The scheduled backups of one member. The duty itself, on the housekeeping thread, only starts work on two other
+ * threads once a second: a network directory may not respond for minutes, and must not block other duties.
+ *
+ * <p><b>Threads.</b> {@code archive} calls {@link RevisionArchive#work}. {@code full} checks {@link BackupSchedule} and
+ * writes full backups, one at a time, which may take minutes. Work that falls due while the same thread is still busy
+ * is skipped. The thread that stops the server calls {@link #close}, after the duty has ended and before the store is
+ * closed.
+ */
+public final class ScheduledBackups implements Duty, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ScheduledBackups.class);
+    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How long the server waits for running work when it stops. The work ends within moments unless a disk hangs. */
+    private static final long STOP_SECONDS = 5;
+
+    private final BackupSettings settings;
+    private final BackupDirectory directory;
+    private final MvccStore store;
+    private final long member;
+    private final BooleanSupplier leading;
+    private final BackupSchedule schedule;
+    private final @Nullable RevisionArchive archive;
+    private final ExecutorService fullThread;
+    private final ExecutorService archiveThread;
+    private final Clock clock;
+    private final NanoClock nanos;
+    private final BackupMetrics metrics;
+    private final AtomicBoolean archiving = new AtomicBoolean();
+    private final AtomicBoolean takingFull = new AtomicBoolean();
+    private long nextNanos;
+    private volatile boolean stopping;
+
+    /**
+     * @param leading whether this member is the leader
+     * @param newLine returns a random number for each new line of the archive
+     * @param fullThread has one thread
+     * @param archiveThread has one thread
+     */
+    public ScheduledBackups(
+            BackupSettings settings,
+            MvccStore store,
+            MemberIdentity identity,
+            BooleanSupplier leading,
+            LongSupplier newLine,
+            ExecutorService fullThread,
+            ExecutorService archiveThread,
+            Clock clock,
+            NanoClock nanos,
+            BackupMetrics metrics) {
+        this.settings = settings;
+        this.directory = BackupDirectory.of(settings.directory(), identity.clusterId());
+        this.store = store;
+        this.member = identity.memberId();
+        this.leading = () -> !stopping && leading.getAsBoolean();
+        this.schedule = new BackupSchedule(settings.interval());
+        this.archive = settings.archive()
+                ? new RevisionArchive(
+                        store, directory, identity.clusterId(), member, this.leading, newLine, clock, nanos, metrics)
+                : null;
+        this.fullThread = fullThread;
+        this.archiveThread = archiveThread;
+        this.clock = clock;
+        this.nanos = nanos;
+        this.metrics = metrics;
+        this.nextNanos = nanos.nanos();
+        LOG.atInfo()
+                .setMessage("enabled scheduled backups")
+                .addKeyValue("directory", directory.path())
+                .addKeyValue("interval", settings.interval())
+                .addKeyValue("retention", settings.retention())
+                .addKeyValue("rate-limit", settings.bytesPerSecond())
+                .addKeyValue("archive", settings.archive())
+                .log();
+    }
+
+    @Override
+    public int doWork(long nowNanos) {
+        if (nowNanos - nextNanos < 0) {
+            return 0;
+        }
+        nextNanos = nowNanos + CHECK_NANOS;
+        RevisionArchive revisions = archive;
+        if (revisions != null) {
+            run(archiveThread, archiving, revisions::work);
+        }
+        run(fullThread, takingFull, this::checkSchedule);
+        return 1;
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        return nextNanos;
+    }
+
+    private static void run(ExecutorService thread, AtomicBoolean running, Runnable work) {
+        if (!running.compareAndSet(false, true)) {
+            return;
+        }
+        try {
+            thread.execute(() -> {
+                try {
+                    work.run();
+                } finally {
+                    running.set(false);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            // The server is stopping.
+            running.set(false);
+        }
+    }
+
+    /** Writes a full backup if one is due. Runs on the thread for full backups; tests call it directly. */
+    void checkSchedule() {
+        OptionalLong line = archive == null ? OptionalLong.empty() : archive.line();
+        if (!leading.getAsBoolean()) {
+            metrics.fullFailing.set(false);
+            return;
+        }
+        if (archive != null && line.isEmpty()) {
+            // The archive itself reports why it has no line.
+            return;
+        }
+        try {
+            List<Full> present = directory.fulls();
+            if (!present.isEmpty()) {
+                metrics.lastSuccessSeconds.set(
+                        present.get(present.size() - 1).time().getEpochSecond());
+            }
+            if (schedule.isDue(clock.instant(), nanos.nanos(), present, line)) {
+                take(line);
+            }
+        } catch (CancellationException e) {
+            LOG.atInfo()
+                    .setMessage("cancelled full backup")
+                    .addKeyValue("reason", e.getMessage())
+                    .log();
+        } catch (IOException | RuntimeException e) {
+            if (stopping) {
+                return;
+            }
+            schedule.failed(nanos.nanos());
+            metrics.fullFailures.increment();
+            metrics.fullFailing.set(true);
+            LOG.atWarn()
+                    .setMessage("failed to take full backup")
+                    .addKeyValue("directory", directory.path())
+                    .addKeyValue("error", e.toString())
+                    .log();
+        }
+    }
+
+    private void take(OptionalLong line) throws IOException {
+        long started = nanos.nanos();
+        RateLimit rate = new RateLimit(
+                settings.bytesPerSecond(), nanos, napping -> TimeUnit.NANOSECONDS.sleep(napping), leading);
+        FullBackup.Result done = FullBackup.take(store, directory, member, line, rate, clock);
+        long tookMillis = TimeUnit.NANOSECONDS.toMillis(nanos.nanos() - started);
+        schedule.succeeded();
+        metrics.taken.increment();
+        metrics.fullFailing.set(false);
+        metrics.lastSuccessSeconds.set(done.time().getEpochSecond());
+        metrics.lastDurationMillis.set(tookMillis);
+        metrics.lastBytes.set(done.bytes());
+        metrics.lastRevision.set(done.revision());
+        LOG.atInfo()
+                .setMessage("took full backup")
+                .addKeyValue("file", done.file())
+                .addKeyValue("revision", done.revision())
+                .addKeyValue("bytes", done.bytes())
+                .addKeyValue("took", tookMillis + "ms")
+                .log();
+        RevisionArchive revisions = archive;
+        if (revisions != null) {
+            revisions.rollSegment();
+        }
+        Path inUse = revisions == null ? null : revisions.openFile();
+        for (Path removed : Retention.apply(directory, settings.retention(), inUse)) {
+            LOG.atInfo()
+                    .setMessage("removed old backup")
+                    .addKeyValue("file", removed)
+                    .log();
+        }
+    }
+
+    /** Stops all work. An unfinished full backup is deleted. */
+    @Override
+    public void close() {
+        stopping = true;
+        archiveThread.shutdown();
+        fullThread.shutdownNow();
+        try {
+            if (archiveThread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+                RevisionArchive revisions = archive;
+                if (revisions != null) {
+                    revisions.close();
+                }
+            }
+            if (!fullThread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+                LOG.warn("timed out waiting for full backup to stop");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

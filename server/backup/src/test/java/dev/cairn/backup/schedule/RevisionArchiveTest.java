@@ -1,0 +1,336 @@
+package dev.cairn.backup.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.backup.archive.ArchiveException;
+import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.archive.Target;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: a restore returns exactly the former content, regardless of changes of the leader and of damaged files. Method:
+ * compare it with a second store that is never compacted.
+ */
+@Timeout(120)
+class RevisionArchiveTest {
+    @TempDir
+    Path top;
+
+    private BackupFixture fixture;
+
+    @BeforeEach
+    void open() {
+        fixture = new BackupFixture(top);
+    }
+
+    private void checkEveryRevision(long first) throws IOException {
+        BackupFixture.Content history = fixture.history();
+        for (long revision = first; revision <= fixture.store.currentRevision(); revision++) {
+            assertThat(fixture.restored(revision).at(revision))
+                    .as("seed %d revision %d", fixture.seed, revision)
+                    .isEqualTo(history.at(revision));
+        }
+    }
+
+    @Test
+    void shouldRestoreEveryRevisionAcrossLeadersAndFullBackups() throws IOException {
+        fixture.write(20);
+        RevisionArchive[] members = {fixture.archive(1), fixture.archive(2), fixture.archive(3)};
+        RevisionArchive leader = members[0];
+        leader.work();
+        OptionalLong line = leader.line();
+        assertThat(line).isPresent();
+        long first = fixture.full(line).revision();
+        for (int round = 0; round < 40; round++) {
+            fixture.write(1 + fixture.random.nextInt(10));
+            fixture.pass(Duration.ofMillis(fixture.random.nextInt(3000)));
+            if (fixture.random.nextInt(3) > 0) {
+                leader.work();
+            }
+            switch (fixture.random.nextInt(6)) {
+                case 0 -> fixture.full(line);
+                case 1 -> leader.rollSegment();
+                case 2 -> fixture.compact();
+                case 3 -> {
+                    // The next leader starts before revisions that are not archived can be compacted.
+                    leader.work();
+                    leader.close();
+                    leader = members[fixture.random.nextInt(3)];
+                    leader.work();
+                }
+                default -> {}
+            }
+            assertThat(leader.line()).isEqualTo(line);
+        }
+        leader.work();
+        checkEveryRevision(first);
+        assertThat(fixture.metrics.archiveGaps.value()).isZero();
+        assertThat(fixture.metrics.archiveFailures.value()).isZero();
+        assertThat(fixture.metrics.archiveLag.value()).isZero();
+    }
+
+    @Test
+    void shouldDelayCompactionOnlyOnTheLeader() {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        fixture.write(30);
+        fixture.compact();
+        assertThat(fixture.metrics.archiveLag.value()).isZero();
+        archive.work();
+        assertThat(fixture.metrics.archiveRevision.value()).isEqualTo(fixture.store.currentRevision());
+        fixture.leading = false;
+        archive.work();
+        assertThat(archive.line()).isEmpty();
+        fixture.write(30);
+        boolean[] removed = new boolean[1];
+        try {
+            fixture.store.scheduleCompaction(fixture.store.currentRevision(), () -> removed[0] = true);
+        } catch (dev.cairn.mvcc.KvException e) {
+            throw new AssertionError(e);
+        }
+        fixture.store.applied(++fixture.index, 1);
+        fixture.store.hash();
+        assertThat(removed[0]).isTrue();
+    }
+
+    @Test
+    void shouldBeginANewLineAfterACompactionOfUnarchivedRevisions() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        OptionalLong line = archive.line();
+        fixture.full(line);
+        fixture.write(10);
+        archive.work();
+        long reached = fixture.store.currentRevision();
+        archive.close();
+        fixture.write(10);
+        fixture.compact();
+        archive.work();
+        assertThat(archive.line()).isPresent().isNotEqualTo(line);
+        assertThat(fixture.metrics.archiveGaps.value()).isEqualTo(1);
+        // Revisions after the gap can be restored only with the full backup that follows it.
+        assertThatThrownBy(() -> fixture.restored(fixture.store.currentRevision()))
+                .isInstanceOf(ArchiveException.class)
+                .hasMessageContaining("ends at revision " + reached);
+        long first = fixture.full(archive.line()).revision();
+        fixture.write(10);
+        archive.work();
+        checkEveryRevision(first);
+        assertThat(fixture.restored(reached).at(reached))
+                .isEqualTo(fixture.history().at(reached));
+    }
+
+    @Test
+    void shouldBeginANewLineForAnotherHistory() throws Exception {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        fixture.full(archive.line());
+        fixture.write(10);
+        archive.work();
+        archive.close();
+        MvccStore other = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
+        RevisionArchive behind = fixture.archive(1, other);
+        behind.work();
+        assertThat(behind.line()).isEmpty();
+        // The store may only be slower than the archive. After a while, a new line begins nevertheless.
+        fixture.pass(Duration.ofSeconds(31));
+        behind.work();
+        assertThat(behind.line()).isPresent().isNotEqualTo(archive.line());
+        behind.close();
+        // This store has more revisions than the archive, but another history, which the last archived rows reveal.
+        fixture = new BackupFixture(Files.createDirectory(top.resolve("second")));
+        RevisionArchive again = fixture.archive(1);
+        again.work();
+        OptionalLong line = again.line();
+        fixture.write(10);
+        again.work();
+        again.close();
+        MvccStore ahead = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
+        for (int i = 1; i < 50; i++) {
+            ahead.put(PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("other"))
+                    .build());
+            ahead.applied(i, 1);
+        }
+        RevisionArchive overtaken = fixture.archive(1, ahead);
+        overtaken.work();
+        assertThat(overtaken.line()).isPresent().isNotEqualTo(line);
+    }
+
+    @Test
+    void shouldContinueInANewSegmentAfterACrash() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        long first = fixture.full(archive.line()).revision();
+        for (int round = 0; round < 15; round++) {
+            fixture.write(5);
+            fixture.pass(Duration.ofSeconds(1));
+            archive.work();
+            // The state after a crash: the segment was not closed, and its end is torn or missing.
+            archive = fixture.archive(1);
+            Path last = fixture.directory.segments().stream()
+                    .max((a, b) -> Long.compare(a.created(), b.created()))
+                    .map(Segment::file)
+                    .orElseThrow();
+            byte[] bytes = Files.readAllBytes(last);
+            Files.write(
+                    last, java.util.Arrays.copyOf(bytes, bytes.length - fixture.random.nextInt(150) % bytes.length));
+            if (fixture.random.nextBoolean()) {
+                Files.write(last, new byte[fixture.random.nextInt(100)], java.nio.file.StandardOpenOption.APPEND);
+            }
+            fixture.pass(Duration.ofSeconds(1));
+            archive.work();
+        }
+        checkEveryRevision(first);
+        assertThat(fixture.metrics.archiveGaps.value()).isZero();
+    }
+
+    @Test
+    void shouldContinueWhenTheDirectoryIsAvailableAgain() throws IOException {
+        Path away = top.resolve("away");
+        BackupFixture moved = new BackupFixture(away);
+        RevisionArchive archive = moved.archive(1);
+        archive.work();
+        assertThat(archive.line()).isEmpty();
+        assertThat(moved.metrics.archiveFailing.value()).isEqualTo(1);
+        // A missing backup directory is not created, because it may only be unmounted.
+        assertThat(away).doesNotExist();
+        Files.createDirectory(away);
+        archive.work();
+        assertThat(moved.metrics.archiveFailures.value()).isEqualTo(1);
+        moved.pass(Duration.ofSeconds(11));
+        archive.work();
+        assertThat(archive.line()).isPresent();
+        assertThat(moved.metrics.archiveFailing.value()).isZero();
+    }
+
+    @Test
+    void shouldBeginANewLineAfterSegmentsWereDeleted() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        long first = fixture.full(archive.line()).revision();
+        fixture.write(10);
+        archive.work();
+        for (Segment segment : fixture.directory
+                .segments()
+                .subList(1, fixture.directory.segments().size())) {
+            Files.delete(segment.file());
+        }
+        fixture.pass(Duration.ofSeconds(1));
+        Files.delete(java.util.Objects.requireNonNull(archive.openFile()));
+        fixture.write(10);
+        archive.work();
+        archive.work();
+        archive.work();
+        // The line was lost with its only segment. The next full backup belongs to a new line.
+        long second = fixture.full(archive.line()).revision();
+        fixture.write(10);
+        archive.work();
+        checkEveryRevision(second);
+        assertThat(first).isLessThan(second);
+    }
+
+    @Test
+    void shouldRestoreByTime() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        FullBackup.Result full = fixture.full(archive.line());
+        NavigableMap<Instant, Long> known = new TreeMap<>();
+        known.put(full.time(), full.revision());
+        for (int round = 0; round < 30; round++) {
+            fixture.pass(Duration.ofMillis(1 + fixture.random.nextInt(20_000)));
+            if (fixture.random.nextInt(3) > 0) {
+                fixture.write(fixture.random.nextInt(4));
+            }
+            archive.work();
+            known.put(fixture.now(), fixture.store.currentRevision());
+        }
+        fixture.pass(Duration.ofSeconds(11));
+        archive.work();
+        BackupFixture.Content history = fixture.history();
+        for (int i = 0; i < 200; i++) {
+            long span = Duration.between(full.time(), known.lastKey()).toMillis();
+            Instant time = full.time().plusMillis((long) (fixture.random.nextDouble() * span));
+            PointInTime way = fixture.find(new Target.AtTime(time));
+            long expected = known.floorEntry(time).getValue();
+            assertThat(way.revision()).as("seed %d time %s", fixture.seed, time).isEqualTo(expected);
+            assertThat(fixture.restored(way).at(expected)).isEqualTo(history.at(expected));
+        }
+        // Times after the last archived group and before the first full backup cannot be restored.
+        assertThatThrownBy(() -> fixture.find(new Target.AtTime(fixture.now().plusSeconds(1))))
+                .isInstanceOf(ArchiveException.class)
+                .hasMessageContaining("cannot be restored");
+        assertThatThrownBy(() -> fixture.find(new Target.AtTime(full.time().minusSeconds(1))))
+                .isInstanceOf(ArchiveException.class)
+                .hasMessageContaining("the oldest full backup");
+    }
+
+    @Test
+    void shouldRestoreTheLeasesOfKeys() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        fixture.grant(1, 100);
+        fixture.put("old", 1);
+        fixture.full(archive.line());
+        fixture.grant(2, 200);
+        fixture.put("new", 2);
+        // This lease was revoked before it could be archived, so only its ID is known.
+        fixture.put("short", 3);
+        archive.work();
+        BackupFixture.Content restored = fixture.restored(fixture.store.currentRevision());
+        assertThat(restored.leases())
+                .containsOnly(
+                        java.util.Map.entry(1L, 100L),
+                        java.util.Map.entry(2L, 200L),
+                        java.util.Map.entry(3L, PointInTime.UNKNOWN_LEASE_SECONDS));
+    }
+
+    @Test
+    void shouldReportFileAndOffsetOfDamage() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        long first = fixture.full(archive.line()).revision();
+        for (int i = 0; i < 5; i++) {
+            fixture.write(3);
+            archive.work();
+        }
+        archive.close();
+        Path file = fixture.directory.segments().get(0).file();
+        byte[] sound = Files.readAllBytes(file);
+        BackupFixture.Content history = fixture.history();
+        for (int i = 0; i < 300; i++) {
+            byte[] flipped = sound.clone();
+            flipped[fixture.random.nextInt(sound.length)] ^= (byte) (1 << fixture.random.nextInt(8));
+            Files.write(file, flipped);
+            for (long revision = first; revision <= fixture.store.currentRevision(); revision += 3) {
+                long wanted = revision;
+                try {
+                    assertThat(fixture.restored(wanted).at(wanted)).isEqualTo(history.at(wanted));
+                } catch (ArchiveException e) {
+                    assertThat(e).hasMessageContaining(file + ": offset ");
+                }
+            }
+            assertThatThrownBy(() -> fixture.restored(fixture.store.currentRevision()))
+                    .as("seed %d round %d", fixture.seed, i)
+                    .isInstanceOf(ArchiveException.class);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package dev.cairn.cluster.bootstrap;
+
+import dev.cairn.backup.directory.DataDirectory;
+import dev.cairn.backup.recovery.Recovery;
+import dev.cairn.backup.recovery.Storage;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.files.FileFailures;
+import dev.cairn.member.RecoveredState;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.defragment.Defragmentation;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.meter.StorageMeter;
+import dev.cairn.mvcc.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides how the member starts, as in etcd. With a log it restarts, and the cluster flags have no effect. Without a
+ * log it founds the cluster that the flags describe, or joins it if it already runs ({@link InitialMembership}). {@link
+ * Recovery} creates or recovers the log and the store.
+ */
+public final class Bootstrap {
+    private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
+    /** The timeout for the version of another member. */
+    private static final Duration REQUEST_LIMIT = Duration.ofSeconds(7);
+
+    /** The maximum size of the changes in memory that wait for the store's next flush. */
+    private static final long OVERLAY_BYTES_MAX = 64L << 20;
+
+    /**
+     * The caller closes the store and the log, and then the directory.
+     *
+     * @param introduced the members of the cluster that is joined, whose requests must be answered before the log
+     *     contains them
+     */
+    public record Result(RecoveredState state, AutoCloseable directory, List<Member> introduced) {}
+
+    private Bootstrap() {}
+
+    /**
+     * Opens or creates the data directory.
+     *
+     * @param onStoreFailure called when the store's backend fails
+     * @param segments creates log segments in advance
+     * @param services the services that tell which cluster the member belongs to
+     * @throws StartException when the member cannot start; all resources are released then
+     */
+    public static Result run(
+            ServerConfig config,
+            Storage medium,
+            Consumer<Throwable> onStoreFailure,
+            StorageMeter meter,
+            Executor segments,
+            BootstrapServices services)
+            throws StartException, InterruptedException {
+        DataDirectory directory = DataDirectory.open(config.dataDir(), config.memberDir(), config.walDir());
+        Result result = null;
+        try {
+            StoreOptions store = medium.store(directory.lmdb())
+                    .withFlush(config.backendBatchInterval().toNanos(), config.backendBatchLimit(), OVERLAY_BYTES_MAX)
+                    .withCompaction(
+                            config.compactionBatchLimit(),
+                            config.compactionSleepInterval().toNanos())
+                    .onFailure(onStoreFailure)
+                    .withMeter(meter);
+            Recovery recovery = new Recovery(
+                    config,
+                    new Recovery.Paths(directory.wal(), directory.snap(), directory.lmdb()),
+                    store,
+                    medium::replacement,
+                    medium.log(segments, meter),
+                    meter);
+            result = directory.hasLog()
+                    ? restart(config, directory, recovery)
+                    : begin(config, directory, recovery, services);
+            long threshold = config.bootstrapDefragThresholdBytes();
+            if (threshold > 0) {
+                new Defragmentation(result.state().store()).runAtStart(threshold);
+            }
+            return result;
+        } catch (IOException e) {
+            throw new StartException(FileFailures.text(e), e);
+        } finally {
+            if (result == null) {
+                Recovery.closeQuietly(directory);
+            }
+        }
+    }
+
+    /** Starts without a log: founds a cluster, or joins one. */
+    private static Result begin(
+            ServerConfig config, DataDirectory directory, Recovery recovery, BootstrapServices services)
+            throws IOException, StartException, InterruptedException {
+        if (directory.hasStore()) {
+            throw withoutLog(config, directory, "a store (member/lmdb)");
+        }
+        if (Files.exists(directory.etcdDatabase())) {
+            throw withoutLog(config, directory, "an etcd database (member/snap/db)");
+        }
+        InitialMembership founders = new InitialMembership(config, services);
+        boolean founds = config.foundsCluster();
+        InitialMembership.Membership membership = founds ? founders.found() : founders.join(REQUEST_LIMIT);
+        MemberIdentity identity = membership.identity();
+        LOG.atInfo()
+                .setMessage("starting local member")
+                .addKeyValue("local-member-id", MemberIdentity.hex(identity.memberId()))
+                .addKeyValue("cluster-id", MemberIdentity.hex(identity.clusterId()))
+                .log();
+        return founds
+                ? new Result(recovery.create(identity, membership.members()), directory, List.of())
+                : new Result(recovery.create(identity, List.of()), directory, membership.members());
+    }
+
+    private static Result restart(ServerConfig config, DataDirectory directory, Recovery recovery)
+            throws IOException, StartException {
+        if (config.discovery().isPresent() || config.discoveryUrl().isPresent()) {
+            LOG.atWarn()
+                    .setMessage("discovery token is ignored since cluster already initialized; valid logs are found")
+                    .addKeyValue("wal-dir", directory.wal())
+                    .log();
+        }
+        return new Result(recovery.restart(), directory, List.of());
+    }
+
+    private static StartException withoutLog(ServerConfig config, DataDirectory directory, String found) {
+        return new StartException("data directory " + config.dataDir() + " contains " + found
+                + " but no write-ahead log (" + directory.wal() + "); restore the log, or use an empty data directory");
+    }
+}

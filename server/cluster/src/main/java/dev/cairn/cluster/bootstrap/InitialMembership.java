@@ -1,0 +1,369 @@
+package dev.cairn.cluster.bootstrap;
+
+import dev.cairn.backup.directory.AdvertisedUrls;
+import dev.cairn.backup.directory.PeerUrlComparison;
+import dev.cairn.cluster.discovery.Registry;
+import dev.cairn.cluster.discovery.SrvDiscovery;
+import dev.cairn.cluster.discovery.V2Registry;
+import dev.cairn.cluster.peer.PeerQueries;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.DiscoverySettings;
+import dev.cairn.config.DiscoveryUrl;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.InitialCluster;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.api.DiscoveryException;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.version.ServerVersion;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Determines the cluster of a member without a log: the one that {@code --initial-cluster} or discovery describes,
+ * either new or already running. Sends the other members the same requests as etcd, and refuses with etcd's messages.
+ * Used by the thread that starts the member; blocks.
+ */
+final class InitialMembership {
+    private static final Logger LOG = LoggerFactory.getLogger(InitialMembership.class);
+
+    /** Short, because the other members may not run yet. */
+    private static final Duration FOUNDING_LIMIT = Duration.ofSeconds(1);
+
+    private static final Duration JOINING_LIMIT = Duration.ofSeconds(10);
+    private static final String OLDEST_CLUSTER = "3.0.0";
+
+    /**
+     * A cluster and the identity of this member in it.
+     *
+     * @param members founding members in the order of their IDs; members of a running cluster as it reported them
+     */
+    record Membership(MemberIdentity identity, List<Member> members) {}
+
+    private final ServerConfig config;
+    private final BootstrapServices services;
+    private final PeerQueries peers;
+
+    InitialMembership(ServerConfig config, BootstrapServices services) {
+        this.config = config;
+        this.services = services;
+        this.peers = services.peers();
+    }
+
+    /** The cluster to found. */
+    Membership found() throws StartException, InterruptedException {
+        Map<String, List<EtcdUrl>> named = configured();
+        List<EtcdUrl> local = named.get(config.name());
+        if (local == null) {
+            throw unknownName();
+        }
+        Optional<String> error = AdvertisedUrls.error(
+                config.name(), local, config.initialAdvertisePeerUrls(), new PeerUrlComparison(services.names()));
+        if (error.isPresent()) {
+            throw new StartException(error.get());
+        }
+        List<Member> members = members(named);
+        Member self = self(members);
+        if (isBootstrapped(members, self)) {
+            throw new StartException("member " + MemberIdentity.hex(self.id()) + " has already been bootstrapped; "
+                    + recoveryHint(self));
+        }
+        if (discovers()) {
+            members = discovered(self.id(), named);
+        }
+        long clusterId =
+                MemberIdentity.clusterId(members.stream().map(Member::id).toList());
+        return new Membership(new MemberIdentity(clusterId, self.id()), members);
+    }
+
+    private boolean discovers() {
+        return config.discovery().isPresent() || config.discoveryUrl().isPresent();
+    }
+
+    /** The founding members that are registered at the discovery service, including this one. */
+    private List<Member> discovered(long self, Map<String, List<EtcdUrl>> local)
+            throws StartException, InterruptedException {
+        Optional<DiscoverySettings> service = config.discovery();
+        Map<String, List<EtcdUrl>> found;
+        try {
+            String text = InitialCluster.text(local);
+            if (service.isPresent()) {
+                LOG.info("Bootstrapping cluster using v3 discovery.");
+                text = Registry.join(service.get(), services.loops(), self, text);
+            } else {
+                LOG.info("Bootstrapping cluster using v2 discovery.");
+                text = V2Registry.join(config.discoveryUrl().orElseThrow(), self, text);
+            }
+            found = InitialCluster.parse(text);
+        } catch (Registry.Failed | V2Registry.Failed e) {
+            throw new DiscoveryException(String.valueOf(e.getMessage()), e);
+        } catch (ConfigException e) {
+            throw new DiscoveryException("discovery: invalid peer URL", e);
+        }
+        if (hasDuplicate(found)) {
+            throw new StartException("discovery cluster " + InitialCluster.text(found) + " has duplicate url");
+        }
+        List<Member> members = inOrder(found);
+        if (members.stream().noneMatch(member -> member.id() == self)) {
+            // Founding members with the same name were merged into one.
+            throw new StartException("discovery cluster " + InitialCluster.text(found)
+                    + " does not contain this member; every founding member needs a unique --name");
+        }
+        return members;
+    }
+
+    /** The running cluster to join. */
+    Membership join(Duration requestLimit) throws StartException, InterruptedException {
+        Map<String, List<EtcdUrl>> named = configured();
+        if (named.get(config.name()) == null) {
+            throw unknownName();
+        }
+        List<Member> members = members(named);
+        if (discovers()) {
+            throw new StartException("discovery URL should not be set when joining existing initial cluster");
+        }
+        PeerQueries.RemoteCluster existing;
+        try {
+            existing = peers.cluster(urlsOfOthers(members), JOINING_LIMIT, false);
+        } catch (IOException e) {
+            throw new StartException("cannot fetch cluster info from peer urls: " + e.getMessage(), e);
+        }
+        List<Member> matched = match(members, existing, InitialCluster.hintOfSharedNames(named));
+        Member found = self(matched);
+        if (isStarted(existing, found)) {
+            // Allowed, as in etcd, but a member that has lost its hard state may vote twice in one term.
+            LOG.atWarn()
+                    .setMessage("member has already been started, but has no data; " + recoveryHint(found))
+                    .addKeyValue("local-member-id", MemberIdentity.hex(found.id()))
+                    .addKeyValue("data-dir", config.dataDir())
+                    .log();
+        }
+        checkVersions(existing.members(), found.id(), requestLimit);
+        long learners = existing.members().stream().filter(Member::learner).count();
+        if (learners > config.maxLearners()) {
+            throw new StartException("membership: too many learner members in cluster");
+        }
+        LOG.atInfo()
+                .setMessage("joining an existing cluster")
+                .addKeyValue("cluster-id", MemberIdentity.hex(existing.clusterId()))
+                .addKeyValue("local-member-id", MemberIdentity.hex(found.id()))
+                .log();
+        return new Membership(new MemberIdentity(existing.clusterId(), found.id()), existing.members());
+    }
+
+    /** The members that the flags name or that discovery by DNS finds, with their peer URLs. */
+    private Map<String, List<EtcdUrl>> configured() throws StartException {
+        if (discovers()) {
+            // The discovery service provides the other members later.
+            return Map.of(config.name(), config.initialAdvertisePeerUrls());
+        }
+        try {
+            return config.discoverySrv().isEmpty() ? config.initialClusterMembers() : bySrv();
+        } catch (ConfigException | SrvDiscovery.NobodyFound e) {
+            throw new StartException("error setting up initial cluster: " + e.getMessage(), e);
+        }
+    }
+
+    private Map<String, List<EtcdUrl>> bySrv() throws StartException, SrvDiscovery.NobodyFound {
+        String domain = config.discoverySrv();
+        List<String> nodes = new SrvDiscovery(
+                        services.names(),
+                        config.name(),
+                        domain,
+                        config.discoverySrvName(),
+                        config.initialAdvertisePeerUrls())
+                .nodes();
+        String text = String.join(",", nodes);
+        if (text.contains("https://") && config.peerTrustedCaFile().isEmpty()) {
+            // Without a configured CA, certificates are verified by public CAs, which sign certificates for any host.
+            // So the members' certificates must be issued for this domain.
+            services.expectName().accept(domain);
+        }
+        Map<String, List<EtcdUrl>> named;
+        try {
+            named = InitialCluster.parse(text);
+        } catch (ConfigException e) {
+            named = Map.of();
+        }
+        if (!nodes.isEmpty() && !named.containsKey(config.name())) {
+            throw new StartException("error setting up initial cluster: cannot find local etcd member \""
+                    + config.name() + "\" in SRV records");
+        }
+        return named;
+    }
+
+    private StartException unknownName() {
+        return new StartException(
+                "couldn't find local name \"" + config.name() + "\" in the initial cluster configuration");
+    }
+
+    /** The same members, in the order of the IDs that they would have in a new cluster. */
+    private List<Member> members(Map<String, List<EtcdUrl>> named) throws StartException {
+        if (hasDuplicate(named)) {
+            throw new StartException("initial cluster " + InitialCluster.text(named) + " has duplicate url");
+        }
+        return inOrder(named);
+    }
+
+    private static boolean hasDuplicate(Map<String, List<EtcdUrl>> named) {
+        Set<String> urls = new HashSet<>();
+        return named.values().stream().flatMap(List::stream).anyMatch(url -> !urls.add(url.text()));
+    }
+
+    private List<Member> inOrder(Map<String, List<EtcdUrl>> named) {
+        String token = config.discovery()
+                .map(DiscoverySettings::token)
+                .or(() -> config.discoveryUrl().map(DiscoveryUrl::url))
+                .orElse(config.initialClusterToken());
+        List<Member> members = new ArrayList<>();
+        named.forEach((name, urls) -> {
+            List<String> texts = urls.stream().map(EtcdUrl::text).toList();
+            members.add(new Member(MemberIdentity.memberId(texts, token), texts, false, name, List.of()));
+        });
+        members.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
+        return members;
+    }
+
+    private Member self(List<Member> members) {
+        return members.stream()
+                .filter(member -> member.name().equals(config.name()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private List<String> urlsOfOthers(List<Member> members) {
+        return members.stream()
+                .filter(member -> !member.name().equals(config.name()))
+                .flatMap(member -> member.peerUrls().stream())
+                .sorted()
+                .toList();
+    }
+
+    /** Whether the other members already run a cluster in which this member has started. */
+    private boolean isBootstrapped(List<Member> members, Member self) throws InterruptedException {
+        try {
+            return isStarted(peers.cluster(urlsOfOthers(members), FOUNDING_LIMIT, true), self);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Whether the cluster knows this member as started, which means that its data directory was lost. */
+    private static boolean isStarted(PeerQueries.RemoteCluster cluster, Member self) {
+        return cluster.members().stream()
+                .anyMatch(member ->
+                        member.id() == self.id() && !member.clientUrls().isEmpty());
+    }
+
+    /** The hint how to recover a member that the cluster knows but that has lost its data. */
+    private String recoveryHint(Member self) {
+        return "if its data is lost, remove it and add it again: etcdctl member remove " + MemberIdentity.hex(self.id())
+                + ", etcdctl member add " + config.name() + " --peer-urls=" + String.join(",", self.peerUrls())
+                + ", then start it with --initial-cluster-state=existing and an empty data directory";
+    }
+
+    /** The configured members with the IDs of the running cluster, matched by their peer URLs. */
+    private List<Member> match(List<Member> configured, PeerQueries.RemoteCluster existing, String hint)
+            throws StartException, InterruptedException {
+        if (configured.size() != existing.members().size()) {
+            throw new StartException(refusal(existing, "member count is unequal") + hint);
+        }
+        PeerUrlComparison comparison = new PeerUrlComparison(services.names());
+        List<Member> matched = new ArrayList<>();
+        for (Member member : inOrder(existing.members())) {
+            Member same = null;
+            String difference = "";
+            for (Member candidate : configured) {
+                Optional<String> found = comparison.difference(member.peerUrls(), candidate.peerUrls());
+                if (found.isEmpty()) {
+                    same = candidate;
+                    break;
+                }
+                difference = found.get();
+            }
+            if (same == null) {
+                throw new StartException(refusal(
+                        existing,
+                        "PeerURLs: no match found for existing member (" + MemberIdentity.hex(member.id()) + ", ["
+                                + String.join(" ", member.peerUrls()) + "]), last resolver error (" + difference
+                                + ")"));
+            }
+            matched.add(new Member(member.id(), member.peerUrls(), member.learner(), same.name(), List.of()));
+        }
+        return matched;
+    }
+
+    private static List<Member> inOrder(List<Member> members) {
+        return members.stream()
+                .sorted((x, y) -> Long.compareUnsigned(x.id(), y.id()))
+                .toList();
+    }
+
+    private static String refusal(PeerQueries.RemoteCluster existing, String reason) {
+        String members = inOrder(existing.members()).stream()
+                .map(member -> "&{ID:" + MemberIdentity.hex(member.id()) + " RaftAttributes:{PeerURLs:["
+                        + String.join(" ", member.peerUrls()) + "] IsLearner:" + member.learner()
+                        + "} Attributes:{Name:" + member.name() + " ClientURLs:["
+                        + String.join(" ", member.clientUrls()) + "]}}")
+                .collect(Collectors.joining(" "));
+        return "error validating peerURLs {ClusterID:" + MemberIdentity.hex(existing.clusterId()) + " Members:["
+                + members + "] RemovedMemberIDs:[]}: " + reason;
+    }
+
+    /**
+     * Whether the other members are a quorum without this one. Otherwise they cannot answer the linearizable read that
+     * tells whether a downgrade is enabled.
+     */
+    private static boolean haveQuorum(List<Member> members, List<Member> others) {
+        return others.stream().filter(member -> !member.learner()).count()
+                > members.stream().filter(member -> !member.learner()).count() / 2;
+    }
+
+    /** At least one member must report a compatible cluster version, and none an incompatible one. */
+    private void checkVersions(List<Member> members, long self, Duration limit)
+            throws StartException, InterruptedException {
+        List<Member> others =
+                members.stream().filter(member -> member.id() != self).toList();
+        ServerVersion local = ServerVersion.current();
+        ServerVersion highest = local;
+        ServerVersion lowest = ServerVersion.require(OLDEST_CLUSTER);
+        if (haveQuorum(members, others) && peers.downgradeEnabled(others, limit)) {
+            // During a downgrade, only the next minor release, from which the cluster is downgraded to this one, is
+            // compatible.
+            highest = ServerVersion.require(local.major() + "." + (local.minor() + 1) + ".0");
+            lowest = highest;
+        }
+        boolean fits = false;
+        for (Member member : others) {
+            PeerQueries.Versions versions = peers.versions(member, limit);
+            ServerVersion cluster = versions == null ? null : ServerVersion.parse(versions.cluster());
+            if (cluster == null) {
+                continue;
+            }
+            if (cluster.isOlderThan(lowest) || highest.isOlderThan(cluster)) {
+                LOG.atWarn()
+                        .setMessage("cluster version of remote member is not compatible; too "
+                                + (cluster.isOlderThan(lowest) ? "low" : "high"))
+                        .addKeyValue("remote-member-id", MemberIdentity.hex(member.id()))
+                        .addKeyValue("remote-member-cluster-version", cluster)
+                        .log();
+                fits = false;
+                break;
+            }
+            fits = true;
+        }
+        if (!fits) {
+            throw new StartException("incompatible with current running cluster");
+        }
+    }
+}

@@ -1,0 +1,216 @@
+package dev.cairn.cluster.peer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.lease.LeaseException;
+import dev.cairn.lease.Lessor;
+import dev.cairn.lease.Renewal;
+import dev.cairn.lease.TimeToLive;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.peers.PeerClient;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cairn.proto.leasepb.LeaseInternalRequest;
+import dev.cairn.proto.leasepb.LeaseInternalResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends lease requests of this member's clients to the leader, where {@link LeaseForwarding} handles them. Retries with
+ * the current leader until the request times out. Thread-safe; never blocks. The number of requests in flight is
+ * bounded by {@link PeerClient}.
+ */
+public final class ForwardedLeases implements LeaderLessor {
+
+    private static final int OK = 200;
+    private static final int NOT_FOUND = 404;
+
+    private final Cluster cluster;
+    private final MemberStatus status;
+    private final Lessor lessor;
+    private final LeaderRequests requests;
+    private final Duration requestLimit;
+
+    /**
+     * @param lessor this member's own, used if it becomes the leader in the meantime
+     * @param executor runs the next attempt
+     * @param requestLimit the timeout of a request
+     */
+    public ForwardedLeases(
+            Cluster cluster,
+            MemberStatus status,
+            Lessor lessor,
+            PeerClient client,
+            Executor executor,
+            Duration requestLimit) {
+        this.cluster = cluster;
+        this.status = status;
+        this.lessor = lessor;
+        this.requests = new LeaderRequests(status, client, executor);
+        this.requestLimit = requestLimit;
+    }
+
+    @Override
+    public void renew(long lease, Completion<Long> completion) {
+        byte[] body = LeaseKeepAliveRequest.newBuilder().setID(lease).build().toByteArray();
+        new Attempts<Long>(LeaseForwarding.RENEW, body, completion) {
+            @Override
+            @Nullable
+            Long serveLocally() {
+                if (status.appliedIndex() < status.committedIndex()) {
+                    // The revocation of the lease may be committed but not applied yet.
+                    return null;
+                }
+                Renewal renewal = lessor.renew(lease, System.nanoTime());
+                return renewal.state() == Renewal.State.RENEWED || renewal.state() == Renewal.State.UNKNOWN
+                        ? (Long) renewal.ttlSeconds()
+                        : null;
+            }
+
+            @Override
+            Long unknown() {
+                return 0L;
+            }
+
+            @Override
+            Long decode(byte[] answer) throws InvalidProtocolBufferException {
+                return LeaseKeepAliveResponse.parseFrom(answer).getTTL();
+            }
+        }.next();
+    }
+
+    @Override
+    public void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
+        byte[] body = LeaseInternalRequest.newBuilder()
+                .setLeaseTimeToLiveRequest(request)
+                .build()
+                .toByteArray();
+        new Attempts<LeaseTimeToLiveResponse>(LeaseForwarding.TIME_TO_LIVE, body, completion) {
+            @Override
+            @Nullable
+            LeaseTimeToLiveResponse serveLocally() {
+                try {
+                    TimeToLive left = lessor.timeToLive(request.getID(), System.nanoTime());
+                    List<ByteString> keys = request.getKeys() ? lessor.attachedKeys(request.getID()) : List.of();
+                    return keys == null
+                            ? null
+                            : LeaseTimeToLiveResponse.newBuilder()
+                                    .setID(request.getID())
+                                    .setTTL(left.remainingSeconds())
+                                    .setGrantedTTL(left.grantedSeconds())
+                                    .addAllKeys(keys)
+                                    .build();
+                } catch (LeaseException e) {
+                    // The lessor is no longer, or not yet, the primary.
+                    return null;
+                }
+            }
+
+            @Override
+            LeaseTimeToLiveResponse unknown() {
+                return LeaseTimeToLiveResponse.newBuilder()
+                        .setID(request.getID())
+                        .setTTL(-1)
+                        .build();
+            }
+
+            @Override
+            LeaseTimeToLiveResponse decode(byte[] answer) throws InvalidProtocolBufferException {
+                return LeaseInternalResponse.parseFrom(answer).getLeaseTimeToLiveResponse();
+            }
+        }.next();
+    }
+
+    /** One request with all its attempts. The attempts run one after the other, so the state needs no lock. */
+    private abstract class Attempts<V> {
+        private final String path;
+        private final byte[] body;
+        private final Completion<V> completion;
+        private final long deadlineNanos = System.nanoTime() + requestLimit.toNanos();
+
+        Attempts(String path, byte[] body, Completion<V> completion) {
+            this.path = path;
+            this.body = body;
+            this.completion = completion;
+        }
+
+        /** The result of this member's own lessor, if it has become the leader; null if it is not available yet. */
+        abstract @Nullable V serveLocally();
+
+        abstract V unknown();
+
+        abstract V decode(byte[] answer) throws InvalidProtocolBufferException;
+
+        void next() {
+            long leader = status.leader();
+            if (System.nanoTime() - deadlineNanos >= 0) {
+                completion.fail(leader == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
+                return;
+            }
+            if (leader == cluster.identity().memberId()) {
+                V answer = serveLocally();
+                if (answer == null) {
+                    again();
+                } else {
+                    completion.complete(answer);
+                }
+                return;
+            }
+            Member member = leader == 0 ? null : cluster.view().member(leader);
+            if (member == null) {
+                again();
+            } else {
+                ask(member, 0);
+            }
+        }
+
+        private void ask(Member leader, int at) {
+            List<String> urls = leader.peerUrls();
+            if (at == urls.size()) {
+                again();
+                return;
+            }
+            requests.post(
+                            leader.id(),
+                            urls.get(at),
+                            path,
+                            Map.of("Content-Type", "application/protobuf"),
+                            body,
+                            deadlineNanos)
+                    .whenComplete((reply, failure) -> {
+                        if (reply != null && reply.status() == NOT_FOUND) {
+                            completion.complete(unknown());
+                        } else if (reply != null && reply.status() == OK) {
+                            take(reply.body());
+                        } else {
+                            ask(leader, at + 1);
+                        }
+                    });
+        }
+
+        private void take(byte[] answer) {
+            V value;
+            try {
+                value = decode(answer);
+            } catch (InvalidProtocolBufferException e) {
+                again();
+                return;
+            }
+            completion.complete(value);
+        }
+
+        private void again() {
+            requests.later(this::next);
+        }
+    }
+}

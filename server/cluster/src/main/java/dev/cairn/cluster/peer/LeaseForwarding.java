@@ -1,0 +1,189 @@
+package dev.cairn.cluster.peer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.lease.LeaseException;
+import dev.cairn.lease.Lessor;
+import dev.cairn.lease.Renewal;
+import dev.cairn.lease.TimeToLive;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.ReadGate;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
+import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cairn.proto.etcdserverpb.ResponseHeader;
+import dev.cairn.proto.leasepb.LeaseInternalRequest;
+import dev.cairn.proto.leasepb.LeaseInternalResponse;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.Router;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Handles the lease requests that followers forward to the leader: renewals and time to live, which only the leader's
+ * lessor knows. The responses have no header; the follower adds its own. Thread-safe.
+ */
+public final class LeaseForwarding {
+    static final String RENEW = "/leases";
+    static final String TIME_TO_LIVE = "/leases/internal";
+    private static final int BODY_BYTES_MAX = 64 << 10;
+
+    /**
+     * The time in which the leader must apply all committed entries. After that the request fails and the follower
+     * repeats it.
+     */
+    private static final Duration APPLY_LIMIT = Duration.ofSeconds(1);
+
+    private final Lessor lessor;
+    private final ReadGate reads;
+    private final Proposer proposer;
+    private final Duration requestLimit;
+
+    /** @param requestLimit how long a renewal may wait for the revocation of an expired lease to be applied */
+    public LeaseForwarding(Lessor lessor, ReadGate reads, Proposer proposer, Duration requestLimit) {
+        this.lessor = lessor;
+        this.reads = reads;
+        this.proposer = proposer;
+        this.requestLimit = requestLimit;
+    }
+
+    void addTo(Router router) {
+        router.any(RENEW, request -> handlePost(request, LeaseForwarding.this::renew));
+        router.any(TIME_TO_LIVE, request -> handlePost(request, LeaseForwarding.this::timeToLive));
+    }
+
+    private interface Page {
+        CompletionStage<HttpResponse> answer(byte[] body) throws InvalidProtocolBufferException;
+    }
+
+    private static CompletionStage<HttpResponse> handlePost(HttpRequest request, Page page) {
+        if (!request.method().equals("POST")) {
+            return error(405, "Method Not Allowed");
+        }
+        if (request.body().length > BODY_BYTES_MAX) {
+            return error(413, "request body too large");
+        }
+        try {
+            return page.answer(request.body());
+        } catch (InvalidProtocolBufferException e) {
+            return error(400, "error unmarshalling request");
+        }
+    }
+
+    private CompletionStage<HttpResponse> renew(byte[] body) throws InvalidProtocolBufferException {
+        long lease = LeaseKeepAliveRequest.parseFrom(body).getID();
+        return caughtUp().thenCompose(caughtUp -> {
+            FailPoint.BEFORE_SERVE_HTTP_LEASE_RENEW.hit();
+            return caughtUp ? renew(lease) : late();
+        });
+    }
+
+    private CompletionStage<HttpResponse> renew(long lease) {
+        Renewal renewal = lessor.renew(lease, System.nanoTime());
+        return switch (renewal.state()) {
+            case RENEWED ->
+                protobuf(LeaseKeepAliveResponse.newBuilder()
+                        .setID(lease)
+                        .setTTL(renewal.ttlSeconds())
+                        .build());
+            case UNKNOWN -> notFound();
+            case NOT_PRIMARY -> notPrimary(400);
+            case EXPIRED -> {
+                CompletableFuture<Boolean> settled = new CompletableFuture<>();
+                lessor.whenSettled(lease, () -> settled.complete(true));
+                yield settled.completeOnTimeout(false, requestLimit.toNanos(), TimeUnit.NANOSECONDS)
+                        .thenCompose(known -> known ? renew(lease) : late());
+            }
+            case CHECKPOINTED -> eraseCheckpoint(lease).thenCompose(erased -> erased ? renew(lease) : late());
+        };
+    }
+
+    private CompletionStage<Boolean> eraseCheckpoint(long lease) {
+        CompletableFuture<Boolean> erased = new CompletableFuture<>();
+        LeaseCheckpointRequest erase = LeaseCheckpointRequest.newBuilder()
+                .addCheckpoints(LeaseCheckpoint.newBuilder().setID(lease))
+                .build();
+        proposer.propose(
+                InternalRaftRequest.newBuilder().setLeaseCheckpoint(erase),
+                Completion.of(response -> erased.complete(true), error -> erased.complete(false)));
+        return erased;
+    }
+
+    private CompletionStage<HttpResponse> timeToLive(byte[] body) throws InvalidProtocolBufferException {
+        LeaseTimeToLiveRequest request = LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
+        return caughtUp().thenCompose(caughtUp -> caughtUp ? timeToLive(request) : late());
+    }
+
+    private CompletionStage<HttpResponse> timeToLive(LeaseTimeToLiveRequest request) {
+        FailPoint.BEFORE_LOOKUP_WHEN_FORWARD_LEASE_TIME_TO_LIVE.hit();
+        TimeToLive left;
+        try {
+            left = lessor.timeToLive(request.getID(), System.nanoTime());
+        } catch (LeaseException e) {
+            return notPrimary(500);
+        }
+        if (left.grantedSeconds() == 0) {
+            return notFound();
+        }
+        List<ByteString> keys = request.getKeys() ? lessor.attachedKeys(request.getID()) : List.of();
+        if (keys == null) {
+            // The keys are still being attached. The follower repeats the request soon, as etcd's followers do too, so
+            // nothing waits here.
+            return late();
+        }
+        LeaseTimeToLiveResponse.Builder response = LeaseTimeToLiveResponse.newBuilder()
+                .setHeader(ResponseHeader.getDefaultInstance())
+                .setID(request.getID())
+                .setTTL(left.remainingSeconds())
+                .setGrantedTTL(left.grantedSeconds())
+                .addAllKeys(keys);
+        return protobuf(LeaseInternalResponse.newBuilder()
+                .setLeaseTimeToLiveResponse(response)
+                .build());
+    }
+
+    /**
+     * Completes with true when all entries that were committed at the time of the call are applied. A member that is
+     * not the leader completes immediately, because it only has to say so.
+     */
+    private CompletableFuture<Boolean> caughtUp() {
+        CompletableFuture<Boolean> caughtUp = new CompletableFuture<>();
+        if (!lessor.isPrimary()) {
+            caughtUp.complete(true);
+            return caughtUp;
+        }
+        reads.await(Completion.of(index -> caughtUp.complete(true), error -> caughtUp.complete(false)));
+        return caughtUp.completeOnTimeout(false, APPLY_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private static CompletionStage<HttpResponse> late() {
+        return error(408, "waiting for node to catch up its applied index has timed out");
+    }
+
+    private static CompletionStage<HttpResponse> notFound() {
+        return error(404, "lease not found");
+    }
+
+    private static CompletionStage<HttpResponse> notPrimary(int status) {
+        return error(status, "not a primary lessor");
+    }
+
+    private static CompletionStage<HttpResponse> error(int status, String text) {
+        return PeerHandlers.now(HttpResponse.plain(status, text + "\n"));
+    }
+
+    private static CompletionStage<HttpResponse> protobuf(MessageLite message) {
+        return PeerHandlers.now(HttpResponse.of(200, "application/protobuf", message.toByteArray()));
+    }
+}

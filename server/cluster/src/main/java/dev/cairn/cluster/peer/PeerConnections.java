@@ -1,0 +1,230 @@
+package dev.cairn.cluster.peer;
+
+import dev.cairn.member.loop.PeerSender;
+import dev.cairn.member.loop.RaftInbox;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.PeerActivity;
+import dev.cairn.peers.PeerConfig;
+import dev.cairn.peers.PeerListener;
+import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerTransport;
+import dev.cairn.peers.RaftHost;
+import dev.cairn.peers.SnapshotSink;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the loops with the peer transport: sends the Raft loop's messages, delivers received messages to its inbox,
+ * and adds and removes peers as membership changes are applied.
+ *
+ * <p>Thread-safe and non-blocking, except for {@link #connectTo}, which only the apply loop calls once the loops run.
+ */
+public final class PeerConnections implements PeerSender, PeerActivity, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
+
+    private final Cluster cluster;
+    private final RaftInbox inbox;
+    private final SnapshotExchange snapshots;
+    private final Runnable onRemoved;
+    private final AppendTraffic traffic;
+    private final QuotaFence fence;
+    private final PeerTransport transport;
+    /** The URLs of each peer in the transport. Confined to {@link #connectTo}. */
+    private final Map<Long, List<String>> known = new HashMap<>();
+
+    /**
+     * @param traffic records every received message
+     * @param onRemoved called, possibly more than once, when another member reports that this one has been removed
+     */
+    public PeerConnections(
+            PeerConfig config,
+            PeerNetwork network,
+            Cluster cluster,
+            RaftInbox inbox,
+            SnapshotExchange snapshots,
+            PeerListener listener,
+            AppendTraffic traffic,
+            QuotaFence fence,
+            Runnable onRemoved) {
+        this.fence = fence;
+        this.cluster = cluster;
+        this.inbox = inbox;
+        this.snapshots = snapshots;
+        this.onRemoved = onRemoved;
+        this.traffic = traffic;
+        this.transport = new PeerTransport(config, network, new Host(), listener);
+    }
+
+    /** A handler for one connection to a peer URL, for requests to {@code /raft}. */
+    public ChannelHandler newHandler() {
+        return transport.newHandler();
+    }
+
+    /**
+     * Sets the members of the cluster that this member joins, so that their requests can be answered before the log
+     * contains them.
+     */
+    public void introduce(List<Member> members) {
+        members.forEach(member -> transport.addRemote(member.id(), member.peerUrls()));
+    }
+
+    /** Connects to exactly the other members in this view from now on. */
+    public void connectTo(Cluster.View view) {
+        long self = cluster.identity().memberId();
+        for (Long id : List.copyOf(known.keySet())) {
+            if (view.member(id) == null) {
+                known.remove(id);
+                transport.removePeer(id);
+            }
+        }
+        for (Member member : view.members()) {
+            if (member.id() == self) {
+                continue;
+            }
+            List<String> before = known.get(member.id());
+            try {
+                if (before == null) {
+                    transport.addPeer(member.id(), member.peerUrls());
+                } else if (!before.equals(member.peerUrls())) {
+                    transport.updatePeer(member.id(), member.peerUrls());
+                }
+                known.put(member.id(), member.peerUrls());
+            } catch (IllegalArgumentException e) {
+                // The log of an etcd cluster may contain unusable URLs. Another update can correct them.
+                LOG.atWarn()
+                        .setMessage("failed to connect to a member; its peer URLs are invalid")
+                        .addKeyValue("remote-peer-id", Long.toHexString(member.id()))
+                        .addKeyValue("remote-peer-urls", member.peerUrls())
+                        .addKeyValue("error", e.getMessage())
+                        .log();
+            }
+        }
+    }
+
+    @Override
+    public void send(List<Message> all) {
+        List<Message> messages =
+                fence.excludesAny() ? all.stream().filter(this::passesFence).toList() : all;
+        List<Message> plain = messages;
+        for (Message message : messages) {
+            if (message.type() == MessageType.SNAP) {
+                if (plain == messages) {
+                    plain = new ArrayList<>(messages);
+                    plain.removeIf(other -> other.type() == MessageType.SNAP);
+                }
+                snapshots.outgoing().send(message, transport::sendSnapshot);
+            }
+        }
+        if (!plain.isEmpty()) {
+            transport.send(plain);
+        }
+    }
+
+    private boolean passesFence(Message message) {
+        boolean excluded = fence.excludes(message.to());
+        if (excluded && message.type() == MessageType.SNAP) {
+            inbox.snapshotLost(message.to());
+        }
+        return !excluded;
+    }
+
+    @Override
+    public boolean isActive(long memberId) {
+        return transport.activeSince(memberId) != null;
+    }
+
+    @Override
+    public boolean isActiveSince(long memberId, long nanos) {
+        Instant since = transport.activeSince(memberId);
+        return since != null && Duration.between(since, Instant.now()).toNanos() >= System.nanoTime() - nanos;
+    }
+
+    /** The number of connected other members. */
+    public int activePeers() {
+        return transport.activePeers();
+    }
+
+    /** The one of these members that has been connected for longest; null when none is connected. */
+    public @Nullable Member longestActive(List<Member> members) {
+        Member best = null;
+        Instant bestSince = Instant.MAX;
+        for (Member member : members) {
+            Instant since = transport.activeSince(member.id());
+            if (since != null && since.isBefore(bestSince)) {
+                best = member;
+                bestSince = since;
+            }
+        }
+        return best;
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+    }
+
+    /** The transport's view of this member. */
+    private final class Host implements RaftHost {
+        @Override
+        public boolean process(Message message) {
+            traffic.received(message, System.nanoTime());
+            return !fence.excludes(message.from()) && inbox.deliver(message);
+        }
+
+        @Override
+        public void reportQuotaSupport(long id, boolean supported) {
+            fence.report(id, supported);
+        }
+
+        @Override
+        public boolean isRemoved(long id) {
+            return cluster.view().removed().contains(id);
+        }
+
+        @Override
+        public void reportUnreachable(long id) {
+            traffic.lost(id);
+            inbox.unreachable(id);
+        }
+
+        @Override
+        public void reportStopped(long id) {
+            inbox.gone(id);
+        }
+
+        @Override
+        public void reportSnapshot(long id, boolean delivered) {
+            if (delivered) {
+                inbox.snapshotDelivered(id);
+            } else {
+                inbox.snapshotLost(id);
+            }
+        }
+
+        @Override
+        public SnapshotSink receiveSnapshot(Message message) throws IOException {
+            return snapshots.incoming().receive(message);
+        }
+
+        @Override
+        public void removedFromCluster(long reporter) {
+            LOG.atWarn()
+                    .setMessage("the local member has been permanently removed from the cluster")
+                    .addKeyValue("told-by", Long.toHexString(reporter))
+                    .log();
+            onRemoved.run();
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package dev.cairn.cluster.peer;
+
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.corruption.LocalHashes;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberFormat;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.Promotion;
+import dev.cairn.mvcc.HashKv;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.Router;
+import dev.cairn.transport.http.StatusHandlers;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The HTTP paths of the peer port and their responses. Responses that other members or tools parse are byte for byte
+ * those of etcd. Thread-safe.
+ */
+public final class PeerHandlers {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerHandlers.class);
+
+    static final String CLUSTER_ID = "X-Etcd-Cluster-Id";
+    static final String HASH_KV = "/members/hashkv";
+    static final String COMPACTED = "mvcc: required revision has been compacted";
+    static final String FUTURE_REVISION = "mvcc: required revision is a future revision";
+    static final String CLUSTER_ID_MISMATCH = "cluster ID mismatch";
+
+    private static final String MEMBERS = "/members";
+    static final String PROMOTE = "/members/promote/";
+    private static final String DOWNGRADE_ENABLED = "/downgrade/enabled";
+    private static final String PROBING = "/raft/probing";
+
+    private final Cluster cluster;
+    private final LocalHashes hashes;
+    private final ReadGate reads;
+    private final Promotion promotion;
+    private final BooleanSupplier downgradeEnabled;
+    private final Executor fullScans;
+
+    /**
+     * @param downgradeEnabled whether the cluster is being downgraded, as far as the log has been applied
+     * @param fullScans runs tasks that read the whole store
+     */
+    public PeerHandlers(
+            Cluster cluster,
+            LocalHashes hashes,
+            ReadGate reads,
+            Promotion promotion,
+            BooleanSupplier downgradeEnabled,
+            Executor fullScans) {
+        this.cluster = cluster;
+        this.hashes = hashes;
+        this.reads = reads;
+        this.promotion = promotion;
+        this.downgradeEnabled = downgradeEnabled;
+        this.fullScans = fullScans;
+    }
+
+    /** Creates the router for all paths, including the lease requests. */
+    public Router router(LeaseForwarding leases, Supplier<StatusHandlers.Versions> versions) {
+        Router router = Router.plain();
+        StatusHandlers.addVersion(router, versions);
+        router.any(MEMBERS, forMethod("GET", this::members));
+        router.under(PROMOTE, forMethod("POST", this::promote));
+        router.any(HASH_KV, forMethod("GET", this::hashKv));
+        router.any(DOWNGRADE_ENABLED, forMethod("GET", this::downgradeEnabled));
+        router.any(PROBING, request -> now(probe()));
+        leases.addTo(router);
+        return router;
+    }
+
+    private static HttpHandler forMethod(String method, HttpHandler page) {
+        return request -> request.method().equals(method)
+                ? page.handle(request)
+                : now(HttpResponse.plain(405, "Method Not Allowed\n").with("Allow", method));
+    }
+
+    private CompletionStage<HttpResponse> members(HttpRequest request) {
+        return now(withClusterId(HttpResponse.json(200, json(cluster.view().members()))));
+    }
+
+    private CompletionStage<HttpResponse> promote(HttpRequest request) {
+        String text = request.path().substring(PROMOTE.length());
+        long id;
+        try {
+            id = Long.parseUnsignedLong(text);
+        } catch (NumberFormatException e) {
+            return now(withClusterId(HttpResponse.plain(404, "member " + text + " not found in cluster\n")));
+        }
+        String token = request.header("authorization");
+        CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
+        Completion<List<Member>> promoted = Completion.of(
+                members -> answer.complete(withClusterId(HttpResponse.json(200, json(members)))), error -> {
+                    LOG.atWarn()
+                            .setMessage("failed to promote a member")
+                            .addKeyValue("member-id", MemberIdentity.hex(id))
+                            .addKeyValue("error", error.asException().toString())
+                            .log();
+                    answer.complete(withClusterId(refusal(error)));
+                });
+        // Only the leader knows the progress of a learner. A member that was paused may no longer be the leader, so
+        // leadership is confirmed first.
+        reads.await(promoted.after(index -> promotion.promote(id, token, promoted)));
+        return answer;
+    }
+
+    /** With the messages of etcd's membership errors, which differ from those that clients get. */
+    private static HttpResponse refusal(EtcdError error) {
+        return switch (error) {
+            case MEMBER_NOT_FOUND -> HttpResponse.plain(404, "membership: ID not found\n");
+            case MEMBER_NOT_LEARNER -> HttpResponse.plain(412, "membership: can only promote a learner member\n");
+            case LEARNER_NOT_READY -> HttpResponse.plain(412, error.message() + "\n");
+            default -> HttpResponse.json(500, "{\"message\":\"Internal Server Error\"}");
+        };
+    }
+
+    private CompletionStage<HttpResponse> hashKv(HttpRequest request) {
+        String asked = request.header(CLUSTER_ID.toLowerCase(java.util.Locale.ROOT));
+        if (asked != null && !asked.isEmpty() && !asked.equals(clusterId())) {
+            return now(HttpResponse.plain(412, CLUSTER_ID_MISMATCH + "\n"));
+        }
+        long revision;
+        try {
+            revision = HashKvFormat.revisionOf(new String(request.body(), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .setMessage("failed to unmarshal request")
+                    .addKeyValue("error", String.valueOf(e.getMessage()))
+                    .log();
+            return now(HttpResponse.plain(400, "error unmarshalling request\n"));
+        }
+        CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
+        try {
+            fullScans.execute(() -> {
+                try {
+                    answer.complete(hashKv(revision));
+                } catch (RuntimeException e) {
+                    answer.completeExceptionally(e);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            answer.complete(HttpResponse.plain(503, EtcdError.TOO_MANY_REQUESTS.message() + "\n"));
+        }
+        return answer;
+    }
+
+    private HttpResponse hashKv(long revision) {
+        try {
+            HashKv hash = hashes.at(revision);
+            return withClusterId(HttpResponse.json(200, HashKvFormat.answer(hash)));
+        } catch (KvException e) {
+            String error = e.reason() == KvException.Reason.COMPACTED ? COMPACTED : FUTURE_REVISION;
+            LOG.atWarn()
+                    .setMessage("failed to get hashKV")
+                    .addKeyValue("requested-revision", revision)
+                    .addKeyValue("error", error)
+                    .log();
+            return HttpResponse.plain(400, error + "\n");
+        }
+    }
+
+    private CompletionStage<HttpResponse> downgradeEnabled(HttpRequest request) {
+        CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
+        reads.await(Completion.of(
+                index -> {
+                    byte[] body =
+                            Boolean.toString(downgradeEnabled.getAsBoolean()).getBytes(StandardCharsets.UTF_8);
+                    answer.complete(withClusterId(HttpResponse.of(200, "text/plain", body)));
+                },
+                error -> answer.complete(
+                        withClusterId(HttpResponse.plain(500, "failed linearized read: " + error.message() + "\n")))));
+        return answer;
+    }
+
+    private static HttpResponse probe() {
+        return HttpResponse.text(200, "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n");
+    }
+
+    private HttpResponse withClusterId(HttpResponse answer) {
+        return answer.with(CLUSTER_ID, clusterId());
+    }
+
+    private String clusterId() {
+        return MemberIdentity.hex(cluster.identity().clusterId());
+    }
+
+    private static String json(List<Member> members) {
+        return members.stream()
+                .map(member -> MemberFormat.encode(member).toStringUtf8())
+                .collect(Collectors.joining(",", "[", "]\n"));
+    }
+
+    static CompletionStage<HttpResponse> now(@Nullable HttpResponse answer) {
+        return CompletableFuture.completedFuture(answer);
+    }
+}

@@ -1,0 +1,201 @@
+package dev.cairn.cluster.peer;
+
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.lease.Lessor;
+import dev.cairn.member.MemberEnvironment;
+import dev.cairn.member.Replication;
+import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.loop.RaftInbox;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.Promotion;
+import dev.cairn.member.meter.QueueMetrics;
+import dev.cairn.peers.PeerClient;
+import dev.cairn.peers.PeerConfig;
+import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
+import dev.cairn.raft.message.Message;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.tls.PeerTls;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All communication from this member to the others: Raft messages and plain requests. Created before the data directory
+ * is opened, because a joining member must query the cluster first. Created and closed by the thread that starts the
+ * server; the parts it returns are thread-safe.
+ */
+public final class PeerLinks implements AutoCloseable {
+    /** The threads that read responses of members and look up host names. */
+    private static final int PEER_THREADS = 2;
+
+    /** The timeout for the version of another member. */
+    private static final Duration VERSION_LIMIT = Duration.ofSeconds(2);
+
+    private final ServerConfig config;
+    private final PeerNetwork network;
+    private final Metrics metrics;
+    private final Runnable onRemoved;
+    private final ExecutorService requestThreads;
+    private final ExecutorService fileThreads;
+    private final PeerClient client;
+    private final PeerQueries queries;
+    private final AppendTraffic traffic = new AppendTraffic();
+    private @Nullable PeerConnections connections;
+
+    /** @param onRemoved called, possibly more than once, when another member reports that this one has been removed */
+    public PeerLinks(
+            ServerConfig config,
+            EventLoops loops,
+            PeerTls tls,
+            PeerRoutes routes,
+            Metrics metrics,
+            Runnable onRemoved) {
+        this.config = config;
+        this.requestThreads = loops.threads().newPool("etcd-ask", PEER_THREADS);
+        this.fileThreads = loops.threads().newPool("etcd-peer-file", PEER_THREADS);
+        this.network = new PeerNetwork(
+                loops.group(), loops.tcpClient(), loops.unixClient(), fileThreads, tls::nettyContext, routes);
+        this.client = new PeerClient(network.withBlocking(requestThreads));
+        this.queries = new PeerQueries(client);
+        this.metrics = metrics;
+        this.onRemoved = onRemoved;
+    }
+
+    /** Adds the queues of peer requests and snapshot files to the metrics. */
+    public void register(QueueMetrics queueMetrics) {
+        queueMetrics.register("etcd-ask", requestThreads);
+        queueMetrics.register("etcd-peer-file", fileThreads);
+    }
+
+    /** Statistics of the append messages between leader and followers. */
+    public AppendTraffic traffic() {
+        return traffic;
+    }
+
+    public PeerClient client() {
+        return client;
+    }
+
+    public PeerQueries queries() {
+        return queries;
+    }
+
+    public PeerVersions versions(long self) {
+        return new PeerVersions(queries, self, VERSION_LIMIT);
+    }
+
+    /** Reaches the leader's lessor, on this member or another one. */
+    public LeaderLessor leases(Replication replication, Lessor lessor) {
+        return new ForwardedLeases(
+                replication.cluster(),
+                replication.status(),
+                lessor,
+                client,
+                requestThreads,
+                replication.requestTimeout());
+    }
+
+    /** Promotes learners through the leader. */
+    public Promotion promotion(Replication replication) {
+        return new ForwardedPromotion(
+                replication.cluster(), replication.status(), client, requestThreads, replication.requestTimeout());
+    }
+
+    /** Creates the connections of this member, once its identity is known. Does not connect yet. */
+    public MemberEnvironment.Peers connect(
+            Cluster cluster, RaftInbox inbox, SnapshotExchange snapshots, BooleanSupplier hasQuotas) {
+        long self = cluster.identity().memberId();
+        PeerConfig standard = PeerConfig.of(
+                self,
+                cluster.identity().clusterId(),
+                config.initialAdvertisePeerUrls().stream().map(EtcdUrl::text).toList(),
+                Duration.ofMillis(config.electionTimeoutMillis()));
+        PeerConfig peerConfig = standard.withTimes(config.raftReadTimeout(), standard.probeInterval())
+                .withWriteTimeout(config.raftWriteTimeout());
+        PeerConnections created = new PeerConnections(
+                peerConfig,
+                network,
+                cluster,
+                inbox,
+                snapshots,
+                new PeerMeter(metrics.network, metrics.disk.backendSnapshotDurationSeconds, self),
+                traffic,
+                new QuotaFence(cluster, hasQuotas),
+                onRemoved);
+        HeartbeatWatch heartbeats =
+                new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal);
+        connections = created;
+        return new MemberEnvironment.Peers() {
+            @Override
+            public int activePeers() {
+                return created.activePeers();
+            }
+
+            @Override
+            public @Nullable Member longestActive(List<Member> members) {
+                return created.longestActive(members);
+            }
+
+            @Override
+            public void connectTo(Cluster.View view) {
+                created.connectTo(view);
+            }
+
+            @Override
+            public void send(List<Message> messages) {
+                long now = System.nanoTime();
+                heartbeats.sending(messages, now);
+                traffic.sending(messages, now);
+                created.send(messages);
+            }
+
+            @Override
+            public boolean isActive(long memberId) {
+                return created.isActive(memberId);
+            }
+
+            @Override
+            public boolean isActiveSince(long memberId, long nanos) {
+                return created.isActiveSince(memberId, nanos);
+            }
+        };
+    }
+
+    /**
+     * Sets the members of the cluster that is joined, so that their requests can be answered before the log contains
+     * them.
+     */
+    public void introduce(List<Member> members) {
+        connected().introduce(members);
+    }
+
+    public ChannelHandler newHandler() {
+        return connected().newHandler();
+    }
+
+    private PeerConnections connected() {
+        PeerConnections created = connections;
+        if (created == null) {
+            throw new IllegalStateException("the member ID is not known yet");
+        }
+        return created;
+    }
+
+    /** Closes all outgoing connections and all streams. */
+    @Override
+    public void close() {
+        if (connections != null) {
+            connections.close();
+        }
+        client.close();
+        requestThreads.shutdownNow();
+        fileThreads.shutdownNow();
+    }
+}

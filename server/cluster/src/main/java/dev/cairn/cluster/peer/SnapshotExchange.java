@@ -1,0 +1,7 @@
+package dev.cairn.cluster.peer;
+
+import dev.cairn.backup.OutgoingSnapshots;
+import dev.cairn.backup.install.IncomingSnapshots;
+
+/** Sends and receives whole stores, for members that lag too far behind for log entries. Thread-safe. */
+public record SnapshotExchange(OutgoingSnapshots outgoing, IncomingSnapshots incoming) {}

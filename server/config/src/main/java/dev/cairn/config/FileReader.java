@@ -1,0 +1,290 @@
+package dev.cairn.config;
+
+import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoText;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads {@code --config-file}: YAML, and so also JSON. As in etcd, keys are case-insensitive, unknown keys are ignored,
+ * an empty value selects the default, and a value of the wrong type is an error. Unlike etcd, it accepts text that
+ * would be valid on the command line ({@code "100"}, {@code 10ms}), and numbers for text options. The document is read
+ * as plain data: tags that would build other objects, deep nesting, alias bombs and oversized files are refused.
+ * Stateless.
+ */
+final class FileReader {
+    /** Much larger than any real configuration, and small enough to be read safely. */
+    private static final int FILE_BYTES_MAX = 1 << 20;
+
+    private static final String TYPE_ERROR = "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ";
+    private static final BigInteger UINT64_MAX = BigInteger.ONE.shiftLeft(64).subtract(BigInteger.ONE);
+
+    private FileReader() {}
+
+    /** A URL that cannot be used. etcd reports it as a plain line outside the log. */
+    static final class BadUrl extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        /** etcd's exit status: 2 for an invalid origin, where etcd panics, otherwise 1. */
+        final int status;
+
+        BadUrl(String message, int status) {
+            super(message);
+            this.status = status;
+        }
+    }
+
+    static void read(String path, Values into, List<Notice> notices) throws ConfigException, BadUrl {
+        Object document = parse(path, notices);
+        if (document instanceof Map<?, ?> map) {
+            for (Option<?> option : Options.all()) {
+                String key = option.fileKey;
+                if (key == null) {
+                    continue;
+                }
+                Object value = find(map, key);
+                if (value != null && !(isTextOfParts(option) && value.equals(""))) {
+                    into.put(option, convert(option, key, value));
+                }
+            }
+        } else if (document instanceof String || document instanceof Number || document instanceof Boolean) {
+            throw new ConfigException(TYPE_ERROR + typeOf(document) + " into the configuration");
+        }
+        // Any other document (an empty file, a list) has no keys, so all options keep their defaults.
+    }
+
+    private static Object parse(String path, List<Notice> notices) throws ConfigException {
+        SavedText.Decoded file;
+        try {
+            Path place = Path.of(path);
+            if (Files.size(place) > FILE_BYTES_MAX) {
+                throw new ConfigException(
+                        "configuration file " + path + " is larger than " + FILE_BYTES_MAX + " bytes");
+            }
+            file = SavedText.decode(Files.readAllBytes(place));
+        } catch (NoSuchFileException | AccessDeniedException e) {
+            throw new ConfigException("open " + path + ": " + FileFailures.reason(e));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new ConfigException("read " + path + ": " + e.getMessage());
+        }
+        if (file.guessed()) {
+            notices.add(Notice.warn("the configuration file is not UTF-8 and is read as Windows-1252", "path", path));
+        }
+        return YamlDocument.parse(file.text(), FILE_BYTES_MAX);
+    }
+
+    private static @Nullable Object find(Map<?, ?> map, String key) throws ConfigException {
+        int dot = key.indexOf('.');
+        Object value = entry(map, dot < 0 ? key : key.substring(0, dot));
+        if (dot < 0 || value == null) {
+            return value;
+        }
+        if (value instanceof Map<?, ?> nested) {
+            return find(nested, key.substring(dot + 1));
+        }
+        throw new ConfigException(
+                TYPE_ERROR + typeOf(value) + " into field " + key.substring(0, dot) + " of type struct");
+    }
+
+    /** Prefers the exact key to other spellings. */
+    private static @Nullable Object entry(Map<?, ?> map, String key) {
+        Object exact = map.get(key);
+        if (exact != null) {
+            return exact;
+        }
+        for (Map.Entry<?, ?> entry : map.entrySet()) {
+            if (entry.getKey() instanceof String name
+                    && name.toLowerCase(Locale.ROOT).equals(key)) {
+                return entry.getValue();
+            }
+        }
+        return null;
+    }
+
+    private static Object convert(Option<?> option, String key, Object given) throws ConfigException, BadUrl {
+        Object value = given instanceof String text ? SavedText.withoutTypographicQuotes(text) : given;
+        switch (option.kind) {
+            case BOOL, UNSIGNED, UNSIGNED_32, SIGNED, DURATION, STRINGS -> {
+                return value instanceof String text ? asFlag(option, key, text) : typed(option, key, value);
+            }
+            default -> {
+                if (value instanceof String text) {
+                    return parse(option, text);
+                }
+                if (option == Options.CONSOLE && value.equals(false)) {
+                    // YAML reads an unquoted "off" as false.
+                    return "off";
+                }
+                if (value instanceof Integer || value instanceof Long || value instanceof BigInteger) {
+                    // An unquoted value that looks like a number is accepted as text; etcd refuses it.
+                    return parse(option, value.toString());
+                }
+                throw wrongType(option, key, value);
+            }
+        }
+    }
+
+    /** Text for an option of another type, such as a number in quotes. */
+    private static Object asFlag(Option<?> option, String key, String text) throws ConfigException {
+        try {
+            return option.parse(text);
+        } catch (ConfigException e) {
+            throw wrongType(option, key, text);
+        }
+    }
+
+    private static Object typed(Option<?> option, String key, Object value) throws ConfigException {
+        return switch (option.kind) {
+            case UNSIGNED, UNSIGNED_32 -> unsigned(option, key, value);
+            case SIGNED -> whole(option, key, value);
+            case DURATION -> Duration.ofNanos(whole(option, key, value));
+            case STRINGS -> strings(option, key, value);
+            default -> {
+                if (value instanceof Boolean) {
+                    yield value;
+                }
+                throw wrongType(option, key, value);
+            }
+        };
+    }
+
+    private static Object parse(Option<?> option, String text) throws ConfigException, BadUrl {
+        try {
+            return option.parse(text);
+        } catch (ConfigException e) {
+            switch (option.kind) {
+                case ORIGINS -> throw new BadUrl("panic: new UniqueURLs should never fail: " + e.getMessage(), 2);
+                case URLS -> {
+                    // For invalid advertised client URLs etcd names the peer URLs. Tools match this line.
+                    String shown = option == Options.ADVERTISE_CLIENT_URLS ? "advertise-peer-urls" : option.name;
+                    throw new BadUrl("unexpected error setting up " + shown + ": " + e.getMessage(), 1);
+                }
+                case CHOICE -> {
+                    if (option == Options.INITIAL_CLUSTER_STATE) {
+                        throw new ConfigException("unexpected clusterState " + GoText.quote(text));
+                    }
+                    // An invalid v2-deprecation in a file is ignored.
+                    return option.defaultText;
+                }
+                default -> throw e;
+            }
+        }
+    }
+
+    private static long unsigned(Option<?> option, String key, Object value) throws ConfigException {
+        BigInteger number = integer(option, key, value);
+        BigInteger max = option.kind == Option.Kind.UNSIGNED_32 ? BigInteger.valueOf(0xffff_ffffL) : UINT64_MAX;
+        if (number.signum() < 0 || number.compareTo(max) > 0) {
+            throw wrongType(option, key, value);
+        }
+        return number.min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
+    }
+
+    private static long whole(Option<?> option, String key, Object value) throws ConfigException {
+        BigInteger number = integer(option, key, value);
+        if (number.bitLength() > 63) {
+            throw wrongType(option, key, value);
+        }
+        return number.longValue();
+    }
+
+    private static BigInteger integer(Option<?> option, String key, Object value) throws ConfigException {
+        if (value instanceof Integer || value instanceof Long) {
+            return BigInteger.valueOf(((Number) value).longValue());
+        }
+        if (value instanceof BigInteger number) {
+            return number;
+        }
+        throw wrongType(option, key, value);
+    }
+
+    private static List<String> strings(Option<?> option, String key, Object value) throws ConfigException {
+        if (!(value instanceof List<?> list)) {
+            throw wrongType(option, key, value);
+        }
+        List<String> texts = new ArrayList<>();
+        for (Object element : list) {
+            if (!(element instanceof String text)) {
+                throw new ConfigException(TYPE_ERROR + typeOf(element) + field(option, key) + " of type string");
+            }
+            texts.add(SavedText.withoutTypographicQuotes(text));
+        }
+        return List.copyOf(texts);
+    }
+
+    private static ConfigException wrongType(Option<?> option, String key, Object value) {
+        return new ConfigException(
+                TYPE_ERROR + describe(option, value) + field(option, key) + " of type " + typeName(option));
+    }
+
+    /** The value is part of the message only where a number was expected. */
+    private static String describe(Option<?> option, Object value) {
+        boolean wantsNumber = switch (option.kind) {
+            case UNSIGNED, UNSIGNED_32, SIGNED, DURATION -> true;
+            default -> false;
+        };
+        return wantsNumber && value instanceof Number ? "number " + value : typeOf(value);
+    }
+
+    /** Whether a file gives this option as one text with several parts. An empty text counts as not given. */
+    private static boolean isTextOfParts(Option<?> option) {
+        return switch (option.kind) {
+            case URLS, ORIGINS, HOSTS, GATES -> true;
+            default -> false;
+        };
+    }
+
+    /** The position of a key as etcd's errors name it, by the structs of its code. */
+    private static String field(Option<?> option, String key) {
+        String place;
+        if (key.contains("-transport-security.")) {
+            place = "securityConfig.configJSON.";
+        } else if (key.startsWith("socket-options.")) {
+            place = "SocketOpts.Config.";
+        } else if (key.startsWith("discovery-config.client.secure.")) {
+            place = "SecureConfig.Config.";
+        } else if (key.startsWith("discovery-config.client.auth.")) {
+            place = "AuthConfig.Config.";
+        } else if (key.startsWith("discovery-config.client.")) {
+            place = "ConfigSpec.Config.";
+        } else if (key.startsWith("discovery-config.")) {
+            place = "DiscoveryConfig.Config.";
+        } else {
+            place = isTextOfParts(option) ? "configYAML.configJSON." : "configYAML.Config.";
+        }
+        return " into Go struct field " + place + key;
+    }
+
+    private static String typeName(Option<?> option) {
+        if (option == Options.SNAPSHOT_COUNT || option == Options.SNAPSHOT_CATCHUP_ENTRIES) {
+            return "uint64";
+        }
+        return option == Options.QUOTA_BACKEND_BYTES ? "int64" : option.kind.typeName;
+    }
+
+    private static String typeOf(@Nullable Object value) {
+        if (value == null) {
+            return "null";
+        }
+        if (value instanceof String) {
+            return "string";
+        }
+        if (value instanceof Boolean) {
+            return "bool";
+        }
+        if (value instanceof Number) {
+            return "number";
+        }
+        return value instanceof List ? "array" : "object";
+    }
+}

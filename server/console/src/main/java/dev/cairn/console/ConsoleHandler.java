@@ -1,0 +1,160 @@
+package dev.cairn.console;
+
+import dev.cairn.config.ConsoleMode;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.transport.gateway.Gateway;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the files of the console, and passes its calls below {@code api/} to a JSON gateway, where they have the
+ * rights of their user. Thread-safe.
+ */
+public final class ConsoleHandler implements HttpHandler {
+    public static final String PREFIX = "/console/";
+
+    private static final String API = "api/";
+
+    private static final Set<String> READS = Set.of(
+            "kv/range",
+            "watch",
+            "lease/leases",
+            "lease/timetolive",
+            "auth/authenticate",
+            "auth/user/list",
+            "auth/user/get",
+            "auth/role/list",
+            "auth/role/get",
+            "cairn/usage",
+            "cairn/browse",
+            "cairn/search",
+            "cairn/history",
+            "cairn/quota/list",
+            "cairn/audit",
+            "cairn/identity",
+            "cairn/overview");
+
+    /** No call that takes an address is among them, so nothing typed in the page is dialled. */
+    private static final Set<String> WRITES = Set.of(
+            "kv/txn",
+            "kv/compaction",
+            "maintenance/defragment",
+            "maintenance/transfer-leadership",
+            "cairn/quota/set",
+            "auth/user/add",
+            "auth/user/delete",
+            "auth/user/changepw",
+            "auth/user/grant",
+            "auth/user/revoke",
+            "auth/role/add",
+            "auth/role/delete",
+            "auth/role/grant",
+            "auth/role/revoke");
+
+    private static final Map<String, String> TYPES = Map.of(
+            "html",
+            "text/html; charset=utf-8",
+            "js",
+            "text/javascript; charset=utf-8",
+            "css",
+            "text/css; charset=utf-8",
+            "json",
+            "application/json",
+            "svg",
+            "image/svg+xml");
+
+    /** Trusted types without a policy make the browser refuse every text that is assigned as markup. */
+    private static final String CONTENT_POLICY =
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+                    + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+                    + " require-trusted-types-for 'script'; trusted-types 'none'";
+
+    private final ConsoleGuard guard;
+    private final boolean writable;
+    private final HttpHandler gateway;
+
+    /** The files that exist, from their first request on. */
+    private final Map<String, HttpResponse> files = new ConcurrentHashMap<>();
+
+    public ConsoleHandler(ServerConfig config, HttpHandler gateway) {
+        this.guard = new ConsoleGuard(config);
+        this.writable = config.console() == ConsoleMode.WRITE;
+        this.gateway = gateway;
+        files.put(
+                "settings.js",
+                HttpResponse.of(
+                        200,
+                        "text/javascript",
+                        ("export const writable = " + writable + ";\n").getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Override
+    public CompletionStage<HttpResponse> handle(HttpRequest request) {
+        return route(request)
+                .thenApply(response -> response.with("Content-Security-Policy", CONTENT_POLICY)
+                        .with("X-Content-Type-Options", "nosniff")
+                        .with("Cache-Control", "no-store")
+                        .with("Referrer-Policy", "same-origin"));
+    }
+
+    private CompletionStage<HttpResponse> route(HttpRequest request) {
+        String path = request.path().substring(PREFIX.length());
+        HttpResponse refusal = guard.refusal(request);
+        if (refusal != null) {
+            return CompletableFuture.completedFuture(refusal);
+        }
+        if (path.startsWith(API)) {
+            return forward(request, path.substring(API.length()));
+        }
+        return CompletableFuture.completedFuture(
+                request.method().equals("GET") ? file(path.isEmpty() ? "index.html" : path) : HttpResponse.onlyGet());
+    }
+
+    private CompletionStage<HttpResponse> forward(HttpRequest request, String call) {
+        HttpResponse refusal = refusalOfCall(request, call);
+        return refusal == null
+                ? gateway.handle(request.withPath(Gateway.PREFIX + call))
+                : CompletableFuture.completedFuture(refusal);
+    }
+
+    private @Nullable HttpResponse refusalOfCall(HttpRequest request, String call) {
+        if (!request.method().equals("POST") || !ConsoleGuard.isSameOrigin(request)) {
+            return HttpResponse.plain(
+                    403, "only the console's own page may call this; a proxy must pass the Host header on\n");
+        }
+        if (WRITES.contains(call)) {
+            return writable ? null : HttpResponse.plain(403, "the console is read-only; start with --console=write\n");
+        }
+        return READS.contains(call) ? null : HttpResponse.notFound();
+    }
+
+    private HttpResponse file(String name) {
+        HttpResponse known = files.get(name);
+        if (known != null) {
+            return known;
+        }
+        String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
+        try (InputStream content =
+                name.matches("[a-z-]+\\.[a-z]+") ? ConsoleHandler.class.getResourceAsStream(name) : null) {
+            if (type == null || content == null) {
+                return HttpResponse.notFound();
+            }
+            HttpResponse read = HttpResponse.of(200, type, content.readAllBytes());
+            files.put(name, read);
+            return read;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * The web console. {@link dev.cairn.server.console.ConsoleHandler} serves its files, which are plain JavaScript modules
- * among this package's resources; {@code app.js} is the first to read. Knows no store: the page makes ordinary calls.
- */
-@NullMarked
-package dev.cairn.server.console;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,188 @@
+package dev.cairn.member.access;
+
+import com.google.protobuf.Message;
+import dev.cairn.auth.AuthError;
+import dev.cairn.auth.AuthInfo;
+import dev.cairn.auth.AuthSnapshot;
+import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.Operation;
+import dev.cairn.auth.RequestAuthorizer;
+import dev.cairn.crypto.Digests;
+import dev.cairn.crypto.PeerCertificate;
+import dev.cairn.member.api.AttachedKeys;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.MemberStatus;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Authenticates and authorizes calls. Thread-safe; never blocks. With authentication off, every caller is
+ * {@link AuthInfo#NONE} and may do everything, at the cost of one volatile read.
+ *
+ * <p>The outcome usually comes at once on the calling thread. In two cases it comes later, on the executor of the
+ * credentials. First, a token may have been created by an entry that this member has yet to apply; the call then waits
+ * for that entry, and fails with INVALID_AUTH_TOKEN if that takes too long. Second, a check that depends on the keys
+ * attached to a lease waits until they are known after a start.
+ */
+public final class Access {
+    private static final Logger LOG = LoggerFactory.getLogger(Access.class);
+
+    /** The number of digits of a token's digest that are logged, as in etcd. */
+    private static final int FINGERPRINT_LETTERS = 12;
+
+    private final AuthStore store;
+    private final TokenProvider tokens;
+    private final RequestAuthorizer authorizer;
+    private final MemberStatus status;
+    private final AppliedIndexWaits waits;
+    private final AttachedKeys attachedKeys;
+    private final boolean namedByCertificate;
+
+    /** @param namedByCertificate whether the common name of a client certificate identifies the user */
+    public Access(
+            AuthStore store,
+            TokenProvider tokens,
+            RequestAuthorizer authorizer,
+            MemberStatus status,
+            AppliedIndexWaits waits,
+            AttachedKeys attachedKeys,
+            boolean namedByCertificate) {
+        this.store = store;
+        this.tokens = tokens;
+        this.authorizer = authorizer;
+        this.status = status;
+        this.waits = waits;
+        this.attachedKeys = attachedKeys;
+        this.namedByCertificate = namedByCertificate;
+    }
+
+    /** Whether authentication is enabled. */
+    public boolean isOn() {
+        return store.snapshot().isEnabled();
+    }
+
+    /** The auth revision, which increases with each change of users and permissions. */
+    public long revision() {
+        return store.snapshot().revision();
+    }
+
+    /**
+     * Determines the caller's identity: NONE when it presents none. Fails with INVALID_AUTH_TOKEN or TOO_MANY_REQUESTS.
+     */
+    public void identify(Credentials caller, Completion<AuthInfo> then) {
+        AuthSnapshot now = store.snapshot();
+        if (!now.isEnabled()) {
+            then.complete(AuthInfo.NONE);
+            return;
+        }
+        String token = caller.token();
+        if (token == null) {
+            then.complete(ofCertificate(caller, now));
+            return;
+        }
+        // Read before the token is looked up, because tokens are assigned before the applied index is published.
+        long appliedIndex = status.appliedIndex();
+        long nowNanos = System.nanoTime();
+        AuthInfo who = tokens.identityOf(token, now.revision(), nowNanos);
+        if (who != null) {
+            then.complete(who);
+        } else if (tokens.indexOf(token) > appliedIndex) {
+            awaitToken(caller, token, nowNanos, then);
+        } else {
+            refuse(token, then);
+        }
+    }
+
+    /** The user that the credentials prove at this moment; empty for none. */
+    public String nameOf(Credentials caller) {
+        AuthSnapshot now = store.snapshot();
+        if (!now.isEnabled()) {
+            return "";
+        }
+        String token = caller.token();
+        AuthInfo who = token == null
+                ? ofCertificate(caller, now)
+                : tokens.identityOf(token, now.revision(), System.nanoTime());
+        return who == null ? "" : who.username();
+    }
+
+    /**
+     * Completes with the caller's identity if it may perform the operation. Otherwise fails with the reason, or as
+     * {@link #identify} does.
+     */
+    public void check(Operation operation, Message request, Credentials caller, Completion<AuthInfo> then) {
+        authorize(caller, who -> authorizer.onServe(store.snapshot(), who, operation, request), then);
+    }
+
+    /** Like {@link #check}, for a read-only transaction. */
+    public void checkReadOnly(TxnRequest request, Credentials caller, Completion<AuthInfo> then) {
+        authorize(caller, who -> authorizer.onReadOnlyTxn(store.snapshot(), who, request), then);
+    }
+
+    /**
+     * Whether users or permissions have changed since the identity was established. Data read since then must not be
+     * sent to the caller.
+     */
+    public boolean isStale(AuthInfo who) {
+        return who.revision() != 0 && who.revision() != store.snapshot().revision();
+    }
+
+    private void authorize(
+            Credentials caller, Function<AuthInfo, @Nullable AuthError> authorization, Completion<AuthInfo> then) {
+        if (!isOn()) {
+            then.complete(AuthInfo.NONE);
+            return;
+        }
+        identify(caller, then.after(who -> {
+            AuthError refusal = authorization.apply(who);
+            if (refusal == null) {
+                then.complete(who);
+            } else if (refusal == AuthError.LEASE_KEYS_UNKNOWN) {
+                attachedKeys.await(caller.executor(), then.after(known -> authorize(caller, authorization, then)));
+            } else {
+                then.fail(EtcdError.of(refusal));
+            }
+        }));
+    }
+
+    private AuthInfo ofCertificate(Credentials caller, AuthSnapshot now) {
+        String name = namedByCertificate ? PeerCertificate.commonName(caller.session()) : null;
+        return name == null ? AuthInfo.NONE : new AuthInfo(name, now.revision());
+    }
+
+    private void awaitToken(Credentials caller, String token, long nowNanos, Completion<AuthInfo> then) {
+        boolean waiting = waits.await(
+                tokens.indexOf(token),
+                nowNanos,
+                applied -> caller.executor().execute(() -> {
+                    if (applied) {
+                        identify(caller, then);
+                    } else {
+                        refuse(token, then);
+                    }
+                }));
+        if (!waiting) {
+            then.fail(EtcdError.TOO_MANY_REQUESTS);
+        }
+    }
+
+    private static void refuse(String token, Completion<AuthInfo> then) {
+        LOG.atWarn()
+                .setMessage("invalid auth token")
+                .addKeyValue("token-fingerprint", () -> fingerprint(token))
+                .log();
+        then.fail(EtcdError.INVALID_AUTH_TOKEN);
+    }
+
+    /** A short digest of the token, which may be logged. */
+    private static String fingerprint(String token) {
+        byte[] digest = Digests.sha256().digest(token.getBytes(StandardCharsets.UTF_8));
+        return HexFormat.of().formatHex(digest).substring(0, FINGERPRINT_LETTERS);
+    }
+}

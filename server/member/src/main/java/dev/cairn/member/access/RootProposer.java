@@ -1,0 +1,28 @@
+package dev.cairn.member.access;
+
+import com.google.protobuf.MessageLite;
+import dev.cairn.auth.AuthSnapshot;
+import dev.cairn.auth.AuthStore;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+
+/** Proposes requests as root that the member itself issues, such as the revocation of expired leases. Thread-safe. */
+public final class RootProposer implements Proposer {
+    private final Proposer proposer;
+    private final AuthStore store;
+
+    public RootProposer(Proposer proposer, AuthStore store) {
+        this.proposer = proposer;
+        this.store = store;
+    }
+
+    @Override
+    public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+        AuthSnapshot now = store.snapshot();
+        if (now.isEnabled()) {
+            request.getHeaderBuilder().setUsername(AuthSnapshot.ROOT).setAuthRevision(now.revision());
+        }
+        proposer.propose(request, completion);
+    }
+}

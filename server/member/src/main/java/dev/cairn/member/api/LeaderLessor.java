@@ -1,0 +1,19 @@
+package dev.cairn.member.api;
+
+import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
+
+/**
+ * The lessor of the leader, which is the one that counts down the TTLs, whichever member leads. Thread-safe; never
+ * blocks. All methods fail with NO_LEADER or TIMEOUT when the leader cannot be reached in time.
+ */
+public interface LeaderLessor {
+    /** Renews a lease. Completes with its TTL in seconds, or 0 when there is no such lease. */
+    void renew(long lease, Completion<Long> completion);
+
+    /**
+     * Reads the remaining TTL of a lease. Completes with a response without header; its TTL is -1 when there is no such
+     * lease.
+     */
+    void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion);
+}

@@ -1,0 +1,21 @@
+package dev.cairn.member.api;
+
+/** The current state of this member within the cluster. Thread-safe. */
+public interface MemberStatus {
+    /** The leader's ID; 0 when there is none. */
+    long leader();
+
+    long term();
+
+    /** The index of the last entry known to be committed. */
+    long committedIndex();
+
+    /** The index of the last applied entry. */
+    long appliedIndex();
+
+    boolean isLearner();
+
+    default boolean hasLeader() {
+        return leader() != 0;
+    }
+}

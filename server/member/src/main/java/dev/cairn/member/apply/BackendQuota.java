@@ -1,0 +1,118 @@
+package dev.cairn.member.apply;
+
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+
+/** The size limit of the store. Sizes count the pages in use, so freed space is available at once. Thread-safe. */
+public final class BackendQuota {
+    /** etcd's default limit. */
+    public static final long DEFAULT_BYTES = 2L << 30;
+
+    /** The estimated overhead of a put, and the size of a lease, as in etcd. */
+    private static final long PUT_OVERHEAD_BYTES = 256;
+
+    private static final long LEASE_BYTES = 64;
+
+    private final long limitBytes;
+
+    /** The size at which writes are refused: the quota, or three quarters of the largest file size if that is less. */
+    private final long fullBytes;
+
+    private final LongSupplier bytesInUse;
+    private final AtomicBoolean exceeded = new AtomicBoolean();
+
+    /** @param flagBytes the value of the flag: 0 for the default, negative for no limit */
+    public BackendQuota(long flagBytes, LongSupplier bytesInUse) {
+        this(flagBytes, bytesInUse, Long.MAX_VALUE);
+    }
+
+    /**
+     * @param flagBytes the value of the flag: 0 for the default, negative for no limit
+     * @param fileBytesMax the largest size of the store's file, with or without a quota. A quarter of it is reserved
+     *     for free pages that readers still hold, and for the deletions that free space.
+     */
+    public BackendQuota(long flagBytes, LongSupplier bytesInUse, long fileBytesMax) {
+        this.limitBytes = flagBytes == 0 ? DEFAULT_BYTES : flagBytes;
+        this.fullBytes = Math.min(limitBytes < 0 ? Long.MAX_VALUE : limitBytes, fileBytesMax - fileBytesMax / 4);
+        this.bytesInUse = bytesInUse;
+    }
+
+    /** The limit as the Status call reports it; negative when there is none. */
+    public long limitBytes() {
+        return limitBytes;
+    }
+
+    /** The size at which writes are refused. It exists even without a quota. */
+    long fullBytes() {
+        return fullBytes;
+    }
+
+    /** The current size that counts against the limit. */
+    public long bytesInUse() {
+        return bytesInUse.getAsLong();
+    }
+
+    /** Whether the store has room for the data that the request may write. */
+    public boolean hasRoomFor(InternalRaftRequestOrBuilder request) {
+        long cost;
+        if (request.hasPut()) {
+            cost = cost(request.getPut());
+        } else if (request.hasTxn()) {
+            cost = cost(request.getTxn());
+        } else if (request.hasLeaseGrant()) {
+            cost = LEASE_BYTES;
+        } else {
+            return true;
+        }
+        if (cost == 0 || bytesInUse.getAsLong() < fullBytes - cost) {
+            return true;
+        }
+        exceeded.set(true);
+        return false;
+    }
+
+    /** Returns and clears whether any request has been refused for lack of space. */
+    boolean takeExceeded() {
+        return exceeded.getAndSet(false);
+    }
+
+    /** Whether the request is of a kind that the NOSPACE alarm forbids. */
+    static boolean isLimited(InternalRaftRequest request) {
+        return request.hasPut() || request.hasLeaseGrant() || (request.hasTxn() && hasPut(request.getTxn()));
+    }
+
+    private static long cost(PutRequest put) {
+        return PUT_OVERHEAD_BYTES + put.getKey().size() + put.getValue().size();
+    }
+
+    /** The cost of a transaction is that of its more expensive branch. */
+    private static long cost(TxnRequest txn) {
+        return Math.max(cost(txn.getSuccessList()), cost(txn.getFailureList()));
+    }
+
+    private static long cost(List<RequestOp> branch) {
+        long sum = 0;
+        for (RequestOp operation : branch) {
+            if (operation.hasRequestPut()) {
+                sum += cost(operation.getRequestPut());
+            } else if (operation.hasRequestTxn()) {
+                sum += cost(operation.getRequestTxn());
+            }
+        }
+        return sum;
+    }
+
+    private static boolean hasPut(TxnRequest txn) {
+        return hasPut(txn.getSuccessList()) || hasPut(txn.getFailureList());
+    }
+
+    private static boolean hasPut(List<RequestOp> branch) {
+        return branch.stream().anyMatch(op -> op.hasRequestPut() || (op.hasRequestTxn() && hasPut(op.getRequestTxn())));
+    }
+}

@@ -1,0 +1,33 @@
+package dev.cairn.member.corruption;
+
+import dev.cairn.mvcc.HashKv;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.store.MvccStore;
+import java.util.List;
+
+/** The hashes of this member's store. Thread-safe; slow. */
+public interface LocalHashes {
+    /**
+     * Computes the hash at the revision; 0 for the current one.
+     *
+     * @throws KvException COMPACTED or FUTURE_REVISION
+     */
+    HashKv at(long revision) throws KvException;
+
+    /** The hashes stored by the last compactions, in any order. */
+    List<HashKv> compareCompactionHashes();
+
+    static LocalHashes of(MvccStore store) {
+        return new LocalHashes() {
+            @Override
+            public HashKv at(long revision) throws KvException {
+                return store.hashKv(revision);
+            }
+
+            @Override
+            public List<HashKv> compareCompactionHashes() {
+                return store.compactionHashes();
+            }
+        };
+    }
+}

@@ -1,0 +1,110 @@
+package dev.cairn.member.loop;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.raft.MemoryRaftStorage;
+import dev.cairn.raft.PeerProgress;
+import dev.cairn.raft.message.ConfState;
+import java.util.Collection;
+import java.util.function.Supplier;
+
+/**
+ * Drops applied entries from the log in memory. A follower that needs a dropped entry receives the whole store, which
+ * takes far longer, so these entries are kept within a limit of bytes:
+ *
+ * <ul>
+ *   <li>the configured number of the newest ones;
+ *   <li>those after a snapshot in flight ({@link LogPins});
+ *   <li>on the leader, those that a slow or stopped follower lacks. They are the first to go at the limit.
+ * </ul>
+ *
+ * <p>Confined to the Raft loop.
+ */
+final class LogRetention {
+    /** How many applied entries may gather in memory before the next compaction. */
+    private static final long COMPACT_EVERY_ENTRIES = 1000;
+
+    /** etcd's default. A lower number asks for a short log, so nothing more is kept for slow followers. */
+    private static final long DEFAULT_RETAINED_ENTRIES = ServerConfig.SNAPSHOT_CATCHUP_ENTRIES_DEFAULT;
+
+    private static final long RETAINED_BYTES_MAX = HeapShare.QUEUE_BYTES_MAX;
+
+    /**
+     * The limit for a member without peers, where these entries are never requested. A thousand large entries would
+     * outlive the young generation of the heap.
+     */
+    private static final long ALONE_BYTES_MAX = 2L << 20;
+
+    private final MemoryRaftStorage storage;
+    private final long retainedEntries;
+    private final long compactEvery;
+    private final LogPins pins;
+    private final Supplier<Collection<PeerProgress>> progress;
+    private long compactedAt;
+
+    /** @param progress of all members; empty unless this one is the leader */
+    LogRetention(
+            MemoryRaftStorage storage,
+            long retainedEntries,
+            LogPins pins,
+            Supplier<Collection<PeerProgress>> progress) {
+        this.storage = storage;
+        this.retainedEntries = retainedEntries;
+        this.compactEvery = Math.max(1, Math.min(retainedEntries, COMPACT_EVERY_ENTRIES));
+        this.pins = pins;
+        this.progress = progress;
+    }
+
+    /** The approximate size of the log in memory. */
+    long bytes() {
+        return storage.bytes() + HeapShare.ENTRY_BYTES * (storage.lastIndex() - storage.firstIndex() + 1);
+    }
+
+    /** The log was replaced by a snapshot at this index. */
+    void onRestored(long index) {
+        compactedAt = index;
+    }
+
+    /** A batch was applied, up to this index. */
+    void onApplied(long applied, ConfState members, long nowNanos) {
+        boolean alone = members.voters().size() + members.learners().size() == 1;
+        boolean due = applied - compactedAt >= compactEvery;
+        long bytesMax = alone ? ALONE_BYTES_MAX : RETAINED_BYTES_MAX;
+        if (!due && bytes() <= bytesMax) {
+            // The usual case. It avoids taking the lock of the pins.
+            return;
+        }
+        long pinned = pins.least(nowNanos);
+        long limit = pinned < applied ? HeapShare.HELD_BYTES_MAX : bytesMax;
+        if (!due && bytes() <= limit) {
+            return;
+        }
+        compactedAt = applied;
+        // The storage needs a snapshot at this index before it drops the entries.
+        storage.createSnapshot(applied, members, ByteString.EMPTY);
+        if (!alone) {
+            storage.compact(Math.min(slowest(applied) - retainedEntries, pinned));
+            if (bytes() > bytesMax) {
+                storage.compact(Math.min(applied - retainedEntries, pinned));
+            }
+        }
+        if (alone || bytes() > limit) {
+            storage.compact(applied);
+        }
+    }
+
+    /** The last index of the slowest follower that the log can still serve; at most the applied one. */
+    private long slowest(long applied) {
+        long slowest = applied;
+        if (retainedEntries >= DEFAULT_RETAINED_ENTRIES) {
+            for (PeerProgress follower : progress.get()) {
+                // A follower that has not responded to this leader is taken to be where the leader was when elected.
+                long last = follower.match() > 0 ? follower.match() : follower.next() - 1;
+                if (last + 1 >= storage.firstIndex()) {
+                    slowest = Math.min(slowest, last);
+                }
+            }
+        }
+        return slowest;
+    }
+}

@@ -1,0 +1,290 @@
+package dev.cairn.member.loop;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.member.thread.Mailbox;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.thread.QueueView;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pending requests of this member, from their proposal until their entry is applied here.
+ *
+ * <p>Any thread proposes; the Raft loop takes the requests from the queue; the apply loop settles them. Each completion
+ * is called exactly once, by the thread that removes the request from the map of pending requests.
+ *
+ * <p><b>Small requests go first.</b> Large ones have a queue of their own, and only {@value #LARGE_WINDOW_BYTES} bytes
+ * of them are in the log's pipeline at a time. So a flood of large values delays a lease or a lock by that much only.
+ * The order of concurrent requests is not defined, so clients cannot rely on it.
+ *
+ * <p>Bounded by count and by bytes. Requests that exceed the bounds, and requests that arrive while the applied index
+ * is far below the committed index, fail with TOO_MANY_REQUESTS, as in etcd.
+ */
+public final class Proposals implements Proposer {
+    /** New requests are refused when the applied index is more than this below the committed index. */
+    static final long APPLY_LAG_MAX = 5000;
+
+    /** The same limit for lease revocations, where they have priority because they free space. */
+    static final long PRIORITY_APPLY_LAG_MAX = 10_000;
+
+    private static final int QUEUED_MAX = 10_000;
+    private static final long QUEUED_BYTES_MAX = 64L << 20;
+
+    static final int LARGE_BYTES = 64 << 10;
+    static final long LARGE_WINDOW_BYTES = 16L << 20;
+
+    /** After this time a request no longer counts towards the window, because it may have been lost. */
+    private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Large requests wait here instead of in the log's queue, so they get its share of the heap too. */
+    private static final long LARGE_QUEUED_BYTES_MAX = QUEUED_BYTES_MAX + HeapShare.QUEUE_BYTES_MAX / 2;
+
+    /** Requests of about the same size, which are taken in the order of their arrival and so of their deadlines. */
+    private static final class Lane {
+        final Mailbox<Proposal> queue;
+
+        /** Requests that the Raft loop has taken. Confined to it. */
+        final ArrayDeque<Proposal> taken = new ArrayDeque<>();
+
+        Lane(long bytesMax, Runnable wake) {
+            queue = new Mailbox<>(QUEUED_MAX, bytesMax, proposal -> proposal.data.size(), wake);
+        }
+    }
+
+    /** One pending request. */
+    static final class Proposal {
+        private final long id;
+        private final ByteString data;
+        private final Completion<MessageLite> completion;
+        private final long startNanos;
+        private final long deadlineNanos;
+
+        /** Confined to the Raft loop. */
+        private long takenNanos;
+
+        Proposal(long id, ByteString data, Completion<MessageLite> completion, long startNanos, long deadlineNanos) {
+            this.startNanos = startNanos;
+            this.id = id;
+            this.data = data;
+            this.completion = completion;
+            this.deadlineNanos = deadlineNanos;
+        }
+    }
+
+    private final RequestIds ids;
+    private final MemberStatus status;
+    private final long requestBytesMax;
+    private final long timeoutNanos;
+    private final boolean revocationsFirst;
+    private final TimeoutCause timeoutCause;
+    private final Lane small;
+    private final Lane large;
+    private final ConcurrentHashMap<Long, Proposal> inFlight = new ConcurrentHashMap<>();
+    private final NanoClock clock;
+    private volatile boolean stopped;
+
+    /**
+     * @param requestBytesMax the largest size of an encoded request
+     * @param timeoutMillis how long a request may wait for a quorum
+     * @param wake wakes the Raft loop
+     */
+    public Proposals(RequestIds ids, StatusBoard status, long requestBytesMax, long timeoutMillis, Runnable wake) {
+        this(
+                ids,
+                status,
+                requestBytesMax,
+                timeoutMillis,
+                false,
+                new TimeoutCause(status, 0, since -> true),
+                wake,
+                NanoClock.SYSTEM);
+    }
+
+    /**
+     * @param requestBytesMax the largest size of an encoded request
+     * @param timeoutMillis how long a request may wait for a quorum
+     * @param revocationsFirst whether lease revocations are still accepted when other requests are refused
+     * @param timeoutCause chooses the error for a request that has timed out
+     * @param wake wakes the Raft loop
+     */
+    public Proposals(
+            RequestIds ids,
+            MemberStatus status,
+            long requestBytesMax,
+            long timeoutMillis,
+            boolean revocationsFirst,
+            TimeoutCause timeoutCause,
+            Runnable wake,
+            NanoClock clock) {
+        this.clock = clock;
+        this.revocationsFirst = revocationsFirst;
+        this.timeoutCause = timeoutCause;
+        this.ids = ids;
+        this.status = status;
+        this.requestBytesMax = requestBytesMax;
+        this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        this.small = new Lane(QUEUED_BYTES_MAX, wake);
+        this.large = new Lane(LARGE_QUEUED_BYTES_MAX, wake);
+    }
+
+    @Override
+    public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+        long lagMax = revocationsFirst && request.hasLeaseRevoke() ? PRIORITY_APPLY_LAG_MAX : APPLY_LAG_MAX;
+        if (status.committedIndex() - status.appliedIndex() > lagMax) {
+            completion.fail(EtcdError.TOO_MANY_REQUESTS);
+            return;
+        }
+        long id = ids.next();
+        // Keeps the other fields of the header: the caller may have set the user name and auth revision.
+        request.getHeaderBuilder().setID(id);
+        ByteString data = request.build().toByteString();
+        if (data.size() > requestBytesMax) {
+            completion.fail(EtcdError.REQUEST_TOO_LARGE);
+            return;
+        }
+        long now = clock.nanos();
+        Proposal proposal = new Proposal(id, data, completion, now, now + timeoutNanos);
+        inFlight.put(id, proposal);
+        if (!(data.size() < LARGE_BYTES ? small : large).queue.offer(proposal)) {
+            fail(id, EtcdError.TOO_MANY_REQUESTS);
+        } else if (stopped) {
+            fail(id, EtcdError.STOPPED);
+        }
+    }
+
+    /**
+     * Takes the next requests to propose. Raft loop only.
+     *
+     * @return the encoded requests; empty when none is queued, or only large ones for which the window has no room
+     */
+    List<ByteString> take(int countMax, long bytesMax, long nowNanos) {
+        List<ByteString> batch = new ArrayList<>(Math.min(countMax, small.queue.size()));
+        take(small, batch, countMax, bytesMax, nowNanos);
+        if (!large.queue.isEmpty()) {
+            // With a limit of its own, so that small requests cannot starve it either.
+            take(large, batch, batch.size() + countMax, Math.min(bytesMax, roomInWindow(nowNanos)), nowNanos);
+        }
+        return batch;
+    }
+
+    private void take(Lane lane, List<ByteString> batch, int countMax, long bytesMax, long nowNanos) {
+        long bytes = 0;
+        Proposal next;
+        while (bytes < bytesMax && batch.size() < countMax && (next = lane.queue.poll()) != null) {
+            if (isSettled(next)) {
+                continue;
+            }
+            if (next.completion.isAbandoned()) {
+                fail(next.id, EtcdError.REQUEST_CANCELED);
+                continue;
+            }
+            next.takenNanos = nowNanos;
+            lane.taken.add(next);
+            batch.add(next.data);
+            bytes += next.data.size();
+        }
+    }
+
+    private long roomInWindow(long nowNanos) {
+        large.taken.removeIf(this::isSettled);
+        long room = LARGE_WINDOW_BYTES;
+        for (Proposal proposal : large.taken) {
+            room -= nowNanos - proposal.takenNanos < WINDOW_NANOS ? proposal.data.size() : 0;
+        }
+        return room;
+    }
+
+    /** Whether any request is queued. */
+    boolean hasQueued() {
+        return !small.queue.isEmpty() || !large.queue.isEmpty();
+    }
+
+    /** Fails requests whose deadline has passed, whether queued or taken. Raft loop only. */
+    void expire(long nowNanos) {
+        expireTaken(small, nowNanos);
+        expireTaken(large, nowNanos);
+        if (small.taken.isEmpty() && large.taken.isEmpty() && hasQueued()) {
+            // Nothing can be proposed at present.
+            for (Proposal waiting : inFlight.values()) {
+                if (waiting.completion.isAbandoned() && waiting.deadlineNanos - nowNanos > 0) {
+                    fail(waiting.id, EtcdError.REQUEST_CANCELED);
+                }
+            }
+        }
+        expireQueued(small, nowNanos);
+        expireQueued(large, nowNanos);
+    }
+
+    private void expireTaken(Lane lane, long nowNanos) {
+        while (isOver(lane.taken.peek(), nowNanos)) {
+            Proposal oldest = lane.taken.remove();
+            fail(oldest.id, timeoutCause.of(oldest.startNanos));
+        }
+    }
+
+    /** Also removes settled requests, which must not fill the queue until there is a leader again. */
+    private void expireQueued(Lane lane, long nowNanos) {
+        Proposal oldest;
+        while (isOver(lane.queue.peek(), nowNanos) && (oldest = lane.queue.poll()) != null) {
+            // The request is certainly not in the log. After the TIMEOUT of one that was taken, it may still be
+            // applied.
+            fail(oldest.id, EtcdError.DEADLINE_EXCEEDED);
+        }
+    }
+
+    private boolean isOver(@Nullable Proposal proposal, long nowNanos) {
+        return proposal != null && (isSettled(proposal) || proposal.deadlineNanos - nowNanos <= 0);
+    }
+
+    /**
+     * Removes a request whose entry has been applied and returns its completion; null if it was not proposed here.
+     * Apply loop only.
+     */
+    public @Nullable Completion<MessageLite> settle(long id) {
+        Proposal proposal = inFlight.remove(id);
+        return proposal == null ? null : proposal.completion;
+    }
+
+    /** Fails all pending and all later requests. */
+    public void stop() {
+        stopped = true;
+        for (Long id : List.copyOf(inFlight.keySet())) {
+            fail(id, EtcdError.STOPPED);
+        }
+    }
+
+    /** The number of pending requests. */
+    public int pending() {
+        return inFlight.size();
+    }
+
+    private boolean isSettled(Proposal proposal) {
+        return !inFlight.containsKey(proposal.id);
+    }
+
+    private void fail(long id, EtcdError error) {
+        Proposal proposal = inFlight.remove(id);
+        if (proposal != null) {
+            proposal.completion.fail(error);
+        }
+    }
+
+    /** The fill level of the queue of small requests. */
+    public QueueView queue() {
+        return small.queue;
+    }
+
+    public QueueView largeQueue() {
+        return large.queue;
+    }
+}

@@ -1,0 +1,149 @@
+package dev.cairn.member.loop;
+
+import dev.cairn.member.thread.Mailbox;
+import dev.cairn.member.thread.QueueView;
+import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.Message;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The input of the Raft loop from other threads. Any thread adds; the Raft loop takes.
+ *
+ * <p>Messages from other members are bounded, and dropped when the queue is full; their senders repeat them, as Raft
+ * allows. Responses from the log and apply loops must not be lost. Their number is small: each belongs to one request
+ * of the core, and the core bounds the requests in flight.
+ */
+public final class RaftInbox {
+    private static final int MESSAGES_MAX = 4096;
+
+    /** A batch has become durable, or has been applied. */
+    sealed interface Report permits Durable, Applied, Installed {}
+
+    record Durable(Message append) implements Report {}
+
+    record Applied(Message batch, List<ConfChange> confChanges) implements Report {}
+
+    /** The store now holds the content of the snapshot. */
+    record Installed(Message append) implements Report {}
+
+    /** Members to report to the core. Each set holds a member at most once. */
+    private final Set<Long> unreachable = ConcurrentHashMap.newKeySet();
+
+    private final Set<Long> gone = ConcurrentHashMap.newKeySet();
+    private final Set<Long> snapshotsLost = ConcurrentHashMap.newKeySet();
+    private final Set<Long> snapshotsDelivered = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger ticksToSkip = new AtomicInteger();
+    private final Runnable wake;
+    private final Mailbox<Message> messages;
+    private final Mailbox<Report> answers;
+
+    /** @param wake wakes the thread of the Raft loop */
+    public RaftInbox(Runnable wake) {
+        this(wake, wake);
+    }
+
+    /** @param onAnswer used instead of {@code wake} after answers of the log and apply loops, which hold no lock */
+    public RaftInbox(Runnable wake, Runnable onAnswer) {
+        this.wake = wake;
+        messages = new Mailbox<>(MESSAGES_MAX, HeapShare.QUEUE_BYTES_MAX, HeapShare::bytesOf, wake);
+        answers = new Mailbox<>(Integer.MAX_VALUE, Long.MAX_VALUE, answer -> 1, onAnswer);
+    }
+
+    /** Asks the Raft loop to pass this many ticks to the core at once, if it knows no leader then. */
+    public void skipTicks(int ticks) {
+        ticksToSkip.set(ticks);
+        wake.run();
+    }
+
+    /** Returns and clears the number of ticks to skip. Raft loop only. */
+    int takeSkippedTicks() {
+        return ticksToSkip.get() == 0 ? 0 : ticksToSkip.getAndSet(0);
+    }
+
+    /** Adds a message from another member. Returns false if it was dropped. */
+    public boolean deliver(Message message) {
+        return messages.offer(message);
+    }
+
+    /** Reports that the content of this storage message is durable. */
+    public void durable(Message append) {
+        answers.put(new Durable(append));
+    }
+
+    /** Reports that the committed entries of the message are applied. */
+    public void applied(Message batch, List<ConfChange> confChanges) {
+        answers.put(new Applied(batch, confChanges));
+    }
+
+    /** Reports that the store now holds the snapshot of the message. */
+    public void installed(Message append) {
+        answers.put(new Installed(append));
+    }
+
+    /** Reports that the last message to the member could not be delivered. */
+    public void unreachable(long memberId) {
+        unreachable.add(memberId);
+        wake.run();
+    }
+
+    /** Reports that the member's process seems to have ended. */
+    public void gone(long memberId) {
+        gone.add(memberId);
+        wake.run();
+    }
+
+    /** Reports that a snapshot for the member could not be delivered. */
+    public void snapshotLost(long memberId) {
+        snapshotsLost.add(memberId);
+        wake.run();
+    }
+
+    /** Reports that the member has received a snapshot. */
+    public void snapshotDelivered(long memberId) {
+        snapshotsDelivered.add(memberId);
+        wake.run();
+    }
+
+    /** Passes the reports about other members on. Raft loop only. */
+    int report(
+            LongConsumer onUnreachable,
+            LongConsumer onGone,
+            LongConsumer onSnapshotLost,
+            LongConsumer onSnapshotDelivered) {
+        return drain(snapshotsLost, onSnapshotLost)
+                + drain(snapshotsDelivered, onSnapshotDelivered)
+                + drain(unreachable, onUnreachable)
+                + drain(gone, onGone);
+    }
+
+    private static int drain(Set<Long> members, LongConsumer to) {
+        int work = 0;
+        for (Long member : members) {
+            if (members.remove(member)) {
+                to.accept(member);
+                work++;
+            }
+        }
+        return work;
+    }
+
+    @Nullable
+    Message nextMessage() {
+        return messages.poll();
+    }
+
+    @Nullable
+    Report nextAnswer() {
+        return answers.poll();
+    }
+
+    /** The fill level of the queue of messages. */
+    public QueueView queue() {
+        return messages;
+    }
+}

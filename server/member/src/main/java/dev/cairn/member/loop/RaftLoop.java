@@ -1,0 +1,444 @@
+package dev.cairn.member.loop;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.member.apply.ApplyLoop;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.raft.MemoryRaftStorage;
+import dev.cairn.raft.RaftNode;
+import dev.cairn.raft.RaftRole;
+import dev.cairn.raft.ReadState;
+import dev.cairn.raft.Ready;
+import dev.cairn.raft.SoftState;
+import dev.cairn.raft.StepOutcome;
+import dev.cairn.raft.StorageException;
+import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.ConfState;
+import dev.cairn.raft.message.HardState;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.raft.message.SnapshotMetadata;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The only owner of the Raft core. Each round first processes the input (responses of the log and apply loops,
+ * messages, ticks, proposals, reads). Then it distributes the output of the core: entries to the log, committed entries
+ * to the apply loop, messages to the peers.
+ *
+ * <p>Run by one thread at a time. It never blocks or accesses a file, so heartbeats never wait for an append: a slow
+ * disk delays only {@link LogLoop} and its responses. (A member that is alone in its cluster has no peers that need
+ * heartbeats, and runs all three loops on one thread.)
+ *
+ * <p>Without a leader, proposals stay in their queue, and fail there when they time out.
+ *
+ * <p><b>Back-pressure.</b> A slow log or store slows this loop, but never ends the member. While either does not keep
+ * up, the loop takes neither proposals nor entries from other members; the senders repeat them, or send a snapshot. If
+ * the log is blocked for so long that even messages without entries fill its queue, the member takes part in nothing
+ * that it would have to write: it drops all messages and does not campaign, and a leader steps down because it
+ * processes no responses.
+ */
+public final class RaftLoop implements Duty {
+    /** The most proposals that one round takes, so that ticks and messages are not delayed. */
+    private static final int ROUND_PROPOSALS_MAX = 5000;
+
+    private static final long ROUND_BYTES_MAX = 8L << 20;
+
+    /** The components that the loop drives or feeds. */
+    public record Parts(
+            StatusBoard status,
+            RaftInbox inbox,
+            Proposals proposals,
+            RaftControl control,
+            ReadIndexQueue reads,
+            LogLoop log,
+            ApplyLoop apply,
+            PeerSender peers,
+            RoleListener roles) {}
+
+    private final long memberId;
+    private final RaftNode raft;
+    private final MemoryRaftStorage storage;
+    private final Parts parts;
+    private final long tickNanos;
+    private final LogRetention retention;
+    private long nextTickNanos;
+    private SoftState softState = new SoftState(0, RaftRole.FOLLOWER);
+    private HardState hardState;
+    private ConfState confState;
+
+    /** The index of the last snapshot from a leader. It already includes the configuration changes up to there. */
+    private long restoredTo;
+
+    /**
+     * Appends that are durable but not yet reported to the core: a snapshot that is being installed, and the appends
+     * after it. Bounded by what a leader sends without a response.
+     */
+    private final Queue<Message> unreported = new ArrayDeque<>();
+
+    /** The number of appends that the log has not reported as durable. */
+    private int pendingAppends;
+
+    /** The last append response that was sent to a leader. */
+    private @Nullable Message lastAcknowledgement;
+
+    /** Proposals that the core has refused. They are repeated with the next tick or the next leader. */
+    private List<ByteString> refusedProposals = List.of();
+
+    private boolean mayRetryRefused;
+
+    /**
+     * @param storage the log in memory, which the core reads and only this loop writes
+     * @param tickMillis the length of a tick
+     * @param retainedEntries how many applied entries stay in memory for slow followers, if there are any
+     * @param holds entries to keep beyond that, for members that are being sent a snapshot
+     */
+    public RaftLoop(
+            long memberId,
+            RaftNode raft,
+            MemoryRaftStorage storage,
+            Parts parts,
+            long tickMillis,
+            long retainedEntries,
+            LogPins holds,
+            long nowNanos) {
+        this.retention = new LogRetention(
+                storage, retainedEntries, holds, () -> raft.status().progress().values());
+        this.memberId = memberId;
+        this.raft = raft;
+        this.storage = storage;
+        this.parts = parts;
+        this.tickNanos = TimeUnit.MILLISECONDS.toNanos(tickMillis);
+        this.nextTickNanos = nowNanos + tickNanos;
+        this.hardState = storage.initialState().hardState();
+        this.confState = raft.status().configuration();
+        parts.status().hardState(hardState.term(), hardState.commit());
+        publishConfiguration();
+        campaignIfSolo();
+    }
+
+    /**
+     * Campaigns at once if this member is the only voter: no other member could win, so it need not wait for the
+     * election timeout.
+     */
+    private void campaignIfSolo() {
+        if (isSolo() && softState.leader() == 0) {
+            raft.campaign();
+        }
+    }
+
+    @Override
+    public int doWork(long nowNanos) {
+        int work = takeAnswers(nowNanos) + takeMessages() + tick(nowNanos) + propose(nowNanos) + read(nowNanos);
+        work += parts.control().doWork(raft, softState.leader(), parts.apply().appliedIndex(), !isBehind());
+        while (raft.hasReady()) {
+            distribute(raft.ready());
+            work++;
+        }
+        return work;
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        return nextTickNanos;
+    }
+
+    private int takeAnswers(long nowNanos) {
+        int work = 0;
+        RaftInbox.Report answer;
+        while ((answer = parts.inbox().nextAnswer()) != null) {
+            work++;
+            if (answer instanceof RaftInbox.Durable durable) {
+                onDurable(durable.append());
+            } else if (answer instanceof RaftInbox.Installed) {
+                respondToInstalled();
+                parts.reads().applied(parts.apply().appliedIndex());
+            } else if (answer instanceof RaftInbox.Applied applied) {
+                if (lastIndex(applied.batch()) > restoredTo) {
+                    for (ConfChange change : applied.confChanges()) {
+                        confState = raft.applyConfChange(change.asV2());
+                        publishConfiguration();
+                    }
+                }
+                respond(applied.batch());
+                if (!applied.confChanges().isEmpty()) {
+                    campaignIfSolo();
+                    applied.confChanges().forEach(parts.control()::settle);
+                }
+                if (!parts.status().isSoloLeader()) {
+                    publishSolo();
+                }
+                retention.onApplied(lastIndex(applied.batch()), confState, nowNanos);
+                parts.reads().applied(parts.apply().appliedIndex());
+            }
+        }
+        return work;
+    }
+
+    /**
+     * Handles an append that the log has made durable.
+     *
+     * <p>A snapshot is reported to the core only when the store holds it. Until then the core neither campaigns nor
+     * hands out later entries. Appends after a snapshot are reported only after the snapshot, because the core derives
+     * the end of its log from the parts not yet reported durable: with only the snapshot left there, it would take the
+     * snapshot for the end of the log.
+     */
+    private void onDurable(Message append) {
+        pendingAppends--;
+        Snapshot snapshot = append.snapshot();
+        if (snapshot != null) {
+            restoreMemory(snapshot.metadata());
+        }
+        storage.append(append.entries());
+        if (snapshot != null) {
+            parts.apply().install(append);
+        }
+        if (snapshot != null || !unreported.isEmpty()) {
+            unreported.add(append);
+        } else {
+            respond(append);
+        }
+    }
+
+    /** The store now holds the first snapshot that has not been reported to the core. */
+    private void respondToInstalled() {
+        respond(unreported.remove());
+        while (!unreported.isEmpty() && unreported.element().snapshot() == null) {
+            respond(unreported.remove());
+        }
+    }
+
+    /**
+     * Restarts the log in memory after the snapshot. It does not need the snapshot's data, which only lists the members
+     * in the format of the v2 store.
+     */
+    private void restoreMemory(SnapshotMetadata metadata) {
+        FailPoint.RAFT_BEFORE_APPLY_SNAP.hit();
+        storage.applySnapshot(new Snapshot(ByteString.EMPTY, metadata));
+        FailPoint.RAFT_AFTER_APPLY_SNAP.hit();
+        retention.onRestored(metadata.index());
+    }
+
+    private int takeMessages() {
+        int work = 0;
+        Message message;
+        while ((message = parts.inbox().nextMessage()) != null) {
+            work++;
+            // The senders repeat dropped messages. Accepting everything would only fill the memory.
+            boolean dropped =
+                    parts.log().isFull() || !message.entries().isEmpty() && isForTheLog(message) && isBehind();
+            if (!dropped) {
+                raft.step(message);
+            }
+        }
+        return work
+                + parts.inbox()
+                        .report(
+                                raft::reportUnreachable,
+                                raft::reportStopped,
+                                member -> raft.reportSnapshot(member, false),
+                                member -> raft.reportSnapshot(member, true));
+    }
+
+    private static boolean isForTheLog(Message message) {
+        return message.type() == MessageType.APP || message.type() == MessageType.PROP;
+    }
+
+    /**
+     * Whether the log or the store does not keep up, so that more entries would only fill the memory. The size of the
+     * log in memory is not sufficient as a criterion: uncommitted entries may have to be replaced by those of a new
+     * leader, and applied entries are dropped after the next batch.
+     */
+    private boolean isBehind() {
+        return parts.log().isBehind()
+                || retention.bytes() > HeapShare.LOG_BYTES_MAX
+                        && hardState.commit() > parts.apply().appliedIndex();
+    }
+
+    private int tick(long nowNanos) {
+        int skipped = parts.inbox().takeSkippedTicks();
+        boolean ticking = !parts.log().isFull() || softState.role() == RaftRole.LEADER;
+        for (int i = 0; i < skipped && softState.leader() == 0 && ticking; i++) {
+            raft.tick();
+        }
+        if (nowNanos - nextTickNanos < 0) {
+            return 0;
+        }
+        // Ticks missed during a pause are not repeated: the member received no messages in that time either.
+        nextTickNanos = Math.max(nextTickNanos + tickNanos, nowNanos);
+        if (ticking) {
+            raft.tick();
+        }
+        mayRetryRefused = true;
+        parts.proposals().expire(nowNanos);
+        parts.reads().expire(nowNanos);
+        parts.control().expire(nowNanos);
+        return 1;
+    }
+
+    private int propose(long nowNanos) {
+        if (softState.leader() == 0 || isBehind()) {
+            return 0;
+        }
+        int work = 0;
+        if (!refusedProposals.isEmpty()) {
+            if (!mayRetryRefused || raft.propose(refusedProposals) != StepOutcome.ACCEPTED) {
+                mayRetryRefused = false;
+                return 0;
+            }
+            work = refusedProposals.size();
+            refusedProposals = List.of();
+        }
+        if (!parts.proposals().hasQueued()) {
+            return work;
+        }
+        List<ByteString> batch = parts.proposals().take(ROUND_PROPOSALS_MAX, ROUND_BYTES_MAX, nowNanos);
+        if (!batch.isEmpty() && raft.propose(batch) != StepOutcome.ACCEPTED) {
+            // Leadership is being transferred. The proposals wait here, as they would without a leader.
+            refusedProposals = batch;
+            mayRetryRefused = false;
+        }
+        return work + batch.size();
+    }
+
+    private int read(long nowNanos) {
+        if (softState.leader() == 0) {
+            return 0;
+        }
+        ByteString context = parts.reads().roundToAsk(nowNanos);
+        if (context == null) {
+            return 0;
+        }
+        raft.readIndex(context);
+        return 1;
+    }
+
+    private void distribute(Ready ready) {
+        if (ready.softState() != null) {
+            changeRole(ready.softState());
+        }
+        if (!ready.hardState().isEmpty()) {
+            hardState = ready.hardState();
+            parts.status().hardState(hardState.term(), hardState.commit());
+            publishSolo();
+        }
+        if (!ready.snapshot().isEmpty()) {
+            restoredTo = ready.snapshot().metadata().index();
+            confState = ready.snapshot().metadata().confState();
+            publishConfiguration();
+        }
+        for (ReadState read : ready.readStates()) {
+            parts.reads().granted(read.requestContext(), read.index());
+            parts.reads().applied(parts.apply().appliedIndex());
+        }
+        if (softState.role() == RaftRole.LEADER) {
+            FailPoint.RAFT_BEFORE_LEADER_SEND.hit();
+        }
+        if (!ready.messages().isEmpty()) {
+            parts.peers().send(ready.messages());
+        }
+        if (ready.storageAppend() != null) {
+            persist(ready.storageAppend(), ready.mustSync());
+        }
+        if (ready.storageApply() != null) {
+            parts.apply().submit(ready.storageApply());
+        }
+    }
+
+    /** Passes an append to the log, unless it has nothing to sync and no earlier append to wait for. */
+    private void persist(Message append, boolean mustSync) {
+        if (mustSync || append.snapshot() != null || pendingAppends > 0 || !unreported.isEmpty()) {
+            pendingAppends++;
+            parts.log().append(append);
+            return;
+        }
+        parts.log().advanceCommit(hardState.commit());
+        if (!onlyConfirmsCommit(append)) {
+            respond(append);
+        }
+    }
+
+    /**
+     * Whether the only response to a new commit index repeats the last acknowledgement, which tells the leader nothing.
+     * If that one was lost, the leader asks again after a heartbeat, with the same commit index.
+     */
+    private boolean onlyConfirmsCommit(Message append) {
+        return append.commit() != 0
+                && append.responses().size() == 1
+                && append.responses().get(0).equals(lastAcknowledgement);
+    }
+
+    private static long lastIndex(Message batch) {
+        return batch.entries().get(batch.entries().size() - 1).index();
+    }
+
+    private void respond(Message work) {
+        FailPoint.RAFT_BEFORE_ADVANCE.hit();
+        List<Message> toPeers = new ArrayList<>();
+        for (Message response : work.responses()) {
+            if (response.to() == memberId) {
+                raft.step(response);
+            } else {
+                toPeers.add(response);
+                if (response.type() == MessageType.APP_RESP && !response.reject()) {
+                    lastAcknowledgement = response;
+                }
+            }
+        }
+        if (!toPeers.isEmpty()) {
+            if (softState.role() != RaftRole.LEADER) {
+                FailPoint.RAFT_BEFORE_FOLLOWER_SEND.hit();
+            }
+            parts.peers().send(toPeers);
+        }
+    }
+
+    private void changeRole(SoftState next) {
+        boolean leaderChanged = next.leader() != softState.leader();
+        softState = next;
+        parts.status().leader(next.leader());
+        publishSolo();
+        if (leaderChanged) {
+            mayRetryRefused = true;
+            parts.reads().leaderChanged();
+        }
+        parts.roles()
+                .onRole(next.role(), next.leader(), raft.status().hardState().term());
+    }
+
+    private void publishConfiguration() {
+        parts.status().learner(confState.learners().contains(memberId));
+        parts.status().alone(hasNobodyElse());
+        publishSolo();
+    }
+
+    private void publishSolo() {
+        boolean solo = softState.role() == RaftRole.LEADER && isSolo() && hasAppliedInTerm();
+        parts.status().soloLeader(solo);
+    }
+
+    private boolean hasNobodyElse() {
+        int members = confState.voters().size() + confState.learners().size();
+        return members == 0 || members == 1 && isSolo();
+    }
+
+    private boolean isSolo() {
+        return confState.voters().size() == 1
+                && confState.voters().contains(memberId)
+                && confState.votersOutgoing().isEmpty();
+    }
+
+    private boolean hasAppliedInTerm() {
+        long applied = parts.apply().appliedIndex();
+        try {
+            return storage.lastIndex() >= applied && storage.term(applied) == hardState.term();
+        } catch (StorageException e) {
+            return false;
+        }
+    }
+}

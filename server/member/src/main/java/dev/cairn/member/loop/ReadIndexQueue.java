@@ -1,0 +1,245 @@
+package dev.cairn.member.loop;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.thread.Mailbox;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.thread.QueueView;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The queue of linearizable reads. One ReadIndex round serves all reads that are queued when it starts, and they
+ * complete once the apply loop has reached the index of the round. A member that is the only voter needs no round.
+ *
+ * <p>Any thread may add a read; all other work is done by the Raft loop. A round without a response is repeated every
+ * 500 ms, because its messages may be lost. Bounded: reads that exceed the bound fail with TOO_MANY_REQUESTS.
+ */
+public final class ReadIndexQueue implements ReadGate {
+    private static final Logger LOG = LoggerFactory.getLogger(ReadIndexQueue.class);
+    private static final int QUEUED_MAX = 20_000;
+    private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private record Waiting(Completion<Long> completion, long deadlineNanos, Executor executor) {}
+
+    private record Granted(long index, List<Waiting> batch) {}
+
+    private final StatusBoard status;
+    private final RequestIds ids;
+    private final long timeoutNanos;
+    private final Supplier<Executor> readExecutor;
+    private final ReadIndexListener listener;
+    private final Mailbox<Waiting> queue;
+    private final ArrayDeque<Granted> granted = new ArrayDeque<>();
+    /**
+     * Reads waiting for the current ReadIndex round. Written by the Raft loop only. While it is non-empty, new reads
+     * need not wake the loop.
+     */
+    private volatile List<Waiting> inRound = List.of();
+
+    private ByteString roundContext = ByteString.EMPTY;
+    private long roundAskedNanos;
+    private volatile boolean stopped;
+    private final NanoClock clock;
+
+    /**
+     * @param timeoutMillis how long a read may wait
+     * @param readExecutor returns the executor that answers the reads of the calling thread, so that the Raft loop does
+     *     not have to; called by any thread
+     * @param wake wakes the Raft loop
+     */
+    public ReadIndexQueue(
+            StatusBoard status,
+            RequestIds ids,
+            long timeoutMillis,
+            Supplier<Executor> readExecutor,
+            ReadIndexListener listener,
+            Runnable wake,
+            NanoClock clock) {
+        this.clock = clock;
+        this.status = status;
+        this.ids = ids;
+        this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        this.readExecutor = readExecutor;
+        this.listener = listener;
+        this.queue = new Mailbox<>(QUEUED_MAX, Long.MAX_VALUE, waiting -> 1, () -> wakeForRound(wake));
+    }
+
+    /**
+     * No wake-up is lost: a caller checks for a round after it has added its read, and the Raft loop checks the queue
+     * after it has ended a round. So at least one of them sees the other's change.
+     */
+    private void wakeForRound(Runnable wake) {
+        if (inRound.isEmpty()) {
+            wake.run();
+        }
+    }
+
+    @Override
+    public void await(Completion<Long> completion) {
+        if (status.isSoloLeader()) {
+            completion.complete(status.appliedIndex());
+        } else {
+            awaitRound(completion);
+        }
+    }
+
+    /** Like {@link #await}, but also the only voter asks its Raft loop. So this read shows that the loop runs. */
+    public void awaitRound(Completion<Long> completion) {
+        Waiting waiting = new Waiting(completion, clock.nanos() + timeoutNanos, readExecutor.get());
+        // The flag is read after the read was added, so either this thread or the one that stops fails it.
+        if (!queue.offer(waiting)) {
+            completion.fail(EtcdError.TOO_MANY_REQUESTS);
+        } else if (stopped && queue.withdraw(waiting)) {
+            completion.fail(EtcdError.STOPPED);
+        }
+    }
+
+    /** Returns the context of the ReadIndex request to send now; null when none is due. Raft loop only. */
+    @Nullable
+    ByteString roundToAsk(long nowNanos) {
+        if (inRound.isEmpty()) {
+            if (queue.isEmpty()) {
+                return null;
+            }
+            inRound = drain();
+            roundContext = ByteString.copyFrom(
+                    ByteBuffer.allocate(Long.BYTES).putLong(ids.next()).flip());
+        } else if (nowNanos - roundAskedNanos < RETRY_NANOS) {
+            return null;
+        } else {
+            LOG.atWarn()
+                    .setMessage("waiting for ReadIndex response took too long, retrying")
+                    .addKeyValue("retry-timeout", RETRY_NANOS / NANOS_PER_MILLI + "ms")
+                    .log();
+        }
+        roundAskedNanos = nowNanos;
+        return roundContext;
+    }
+
+    /** The leader has answered a round: its reads may be answered once this index is applied. Raft loop only. */
+    void granted(ByteString context, long index) {
+        if (context.equals(roundContext) && !inRound.isEmpty()) {
+            granted.add(new Granted(index, inRound));
+            inRound = List.of();
+        }
+    }
+
+    /** All entries up to the index are applied. Raft loop only. */
+    void applied(long index) {
+        Granted next = granted.peek();
+        while (next != null && next.index() <= index) {
+            granted.remove();
+            answer(next);
+            next = granted.peek();
+        }
+    }
+
+    /** Hands each read to its executor. Consecutive reads with the same executor form one task. */
+    private static void answer(Granted due) {
+        List<Waiting> batch = due.batch();
+        for (int from = 0; from < batch.size(); ) {
+            Executor executor = batch.get(from).executor();
+            int to = from + 1;
+            while (to < batch.size() && batch.get(to).executor() == executor) {
+                to++;
+            }
+            List<Waiting> together = batch.subList(from, to);
+            try {
+                executor.execute(
+                        () -> together.forEach(waiting -> waiting.completion().complete(due.index())));
+            } catch (RejectedExecutionException e) {
+                // The executor is full, or has ended together with the connections that it served.
+                fail(together, EtcdError.TOO_MANY_REQUESTS);
+            }
+            from = to;
+        }
+    }
+
+    /**
+     * Fails the reads of the current round, because responses of the old and the new leader are indistinguishable. Raft
+     * loop only.
+     */
+    void leaderChanged() {
+        if (!inRound.isEmpty()) {
+            listener.failed();
+        }
+        fail(inRound, EtcdError.LEADER_CHANGED);
+        inRound = List.of();
+    }
+
+    /** Fails reads whose deadline has passed. Raft loop only. */
+    void expire(long nowNanos) {
+        if (stopped) {
+            stop();
+            return;
+        }
+        if (!inRound.isEmpty() && inRound.get(0).deadlineNanos() - nowNanos <= 0) {
+            LOG.atWarn()
+                    .setMessage("timed out waiting for read index response (local node might have slow network)")
+                    .addKeyValue("timeout", timeoutNanos / NANOS_PER_MILLI + "ms")
+                    .log();
+            listener.retried();
+            fail(inRound, EtcdError.TIMEOUT);
+            inRound = List.of();
+        }
+        Granted oldest = granted.peek();
+        if (oldest != null && oldest.batch().get(0).deadlineNanos() - nowNanos <= 0) {
+            granted.remove();
+            fail(oldest.batch(), EtcdError.TIMEOUT);
+        }
+        // Queued reads also time out: no round starts while there is no leader or the current round is unanswered.
+        Waiting first = queue.peek();
+        while (first != null && first.deadlineNanos() - nowNanos <= 0) {
+            if (queue.withdraw(first)) {
+                first.completion().fail(EtcdError.TIMEOUT);
+            }
+            first = queue.peek();
+        }
+    }
+
+    /** Fails later reads at once, and pending ones with the next tick. Any thread. */
+    public void refuse() {
+        stopped = true;
+    }
+
+    /** Fails all pending and all later reads. Called after the Raft loop has ended. */
+    public void stop() {
+        stopped = true;
+        fail(inRound, EtcdError.STOPPED);
+        inRound = List.of();
+        granted.forEach(batch -> fail(batch.batch(), EtcdError.STOPPED));
+        granted.clear();
+        fail(drain(), EtcdError.STOPPED);
+    }
+
+    private List<Waiting> drain() {
+        List<Waiting> batch = new ArrayList<>(queue.size());
+        Waiting next;
+        while ((next = queue.poll()) != null) {
+            batch.add(next);
+        }
+        return batch;
+    }
+
+    private static void fail(List<Waiting> batch, EtcdError error) {
+        batch.forEach(waiting -> waiting.completion().fail(error));
+    }
+
+    /** The fill level of the queue. */
+    public QueueView queue() {
+        return queue;
+    }
+}

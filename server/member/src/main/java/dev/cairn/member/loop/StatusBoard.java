@@ -1,0 +1,103 @@
+package dev.cairn.member.loop;
+
+import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.thread.NanoClock;
+import java.util.function.LongSupplier;
+
+/**
+ * The status that the Raft loop publishes to other threads. Written only by the Raft loop, read by any thread. The
+ * fields are independent: no reader needs a consistent view of several.
+ */
+public final class StatusBoard implements MemberStatus {
+    private volatile long leader;
+    private volatile long term;
+    private volatile long committedIndex;
+    private volatile boolean learner;
+    private volatile boolean soloLeader;
+    private volatile boolean alone = true;
+    private final LongSupplier appliedIndex;
+    private volatile long leaderSinceNanos;
+    private volatile boolean hasHadLeader;
+    private final NanoClock clock;
+
+    public StatusBoard(LongSupplier appliedIndex, NanoClock clock) {
+        this.clock = clock;
+        this.appliedIndex = appliedIndex;
+    }
+
+    @Override
+    public long leader() {
+        return leader;
+    }
+
+    @Override
+    public long term() {
+        return term;
+    }
+
+    @Override
+    public long committedIndex() {
+        return committedIndex;
+    }
+
+    @Override
+    public long appliedIndex() {
+        return appliedIndex.getAsLong();
+    }
+
+    @Override
+    public boolean isLearner() {
+        return learner;
+    }
+
+    /**
+     * Whether this member is the leader, is the only voter, and has applied an entry of its term, and with it
+     * everything that was acknowledged in earlier terms. In its own term it acknowledges only what it has applied. So
+     * linearizable reads can use its store directly.
+     */
+    boolean isSoloLeader() {
+        return soloLeader;
+    }
+
+    /**
+     * Whether this is the only member of the cluster, counting voters and learners, according to the configuration that
+     * the Raft loop has applied.
+     */
+    public boolean isAlone() {
+        return alone;
+    }
+
+    void alone(boolean value) {
+        alone = value;
+    }
+
+    void leader(long id) {
+        if (id != 0 && id != leader) {
+            leaderSinceNanos = clock.nanos();
+            hasHadLeader = true;
+        }
+        leader = id;
+    }
+
+    /** When the current leader, or the last one, became known. Undefined unless {@link #hasHadLeader}. */
+    public long leaderSinceNanos() {
+        return leaderSinceNanos;
+    }
+
+    public boolean hasHadLeader() {
+        return hasHadLeader;
+    }
+
+    void hardState(long newTerm, long newCommittedIndex) {
+        term = newTerm;
+        committedIndex = newCommittedIndex;
+    }
+
+    void learner(boolean value) {
+        learner = value;
+    }
+
+    void soloLeader(boolean value) {
+        soloLeader = value;
+    }
+}

@@ -1,0 +1,39 @@
+package dev.cairn.member.membership;
+
+import java.util.List;
+
+/**
+ * A member of the cluster. Immutable.
+ *
+ * @param id unsigned
+ * @param peerUrls the URLs for other members
+ * @param learner whether the member receives the log but does not vote
+ * @param name empty until the member has started and published it
+ * @param clientUrls the URLs for clients; empty until published
+ */
+public record Member(long id, List<String> peerUrls, boolean learner, String name, List<String> clientUrls) {
+    public Member {
+        peerUrls = List.copyOf(peerUrls);
+        clientUrls = List.copyOf(clientUrls);
+    }
+
+    /** This member with the name and client URLs that it has published. */
+    public Member withAttributes(String newName, List<String> newClientUrls) {
+        return new Member(id, peerUrls, learner, newName, newClientUrls);
+    }
+
+    /** This member with other peer URLs. */
+    public Member withPeerUrls(List<String> newPeerUrls) {
+        return new Member(id, newPeerUrls, learner, name, clientUrls);
+    }
+
+    /** This member as a voter. */
+    public Member promoted() {
+        return new Member(id, peerUrls, false, name, clientUrls);
+    }
+
+    /** Whether the member has ever served. It publishes its name when it starts. */
+    public boolean started() {
+        return !name.isEmpty();
+    }
+}

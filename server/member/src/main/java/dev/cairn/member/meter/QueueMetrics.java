@@ -1,0 +1,62 @@
+package dev.cairn.member.meter;
+
+import dev.cairn.member.apply.LeaseMemory;
+import dev.cairn.member.thread.QueueView;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.telemetry.metrics.CairnMetrics;
+import dev.cairn.watch.WatchHub;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+
+/** Metrics of the sizes of queues and storage, read at each scrape. Thread-safe. */
+public final class QueueMetrics {
+    private final CairnMetrics metrics;
+
+    public QueueMetrics(CairnMetrics metrics) {
+        this.metrics = metrics;
+    }
+
+    public void register(String name, QueueView queue) {
+        if (queue.sizeMax() < Integer.MAX_VALUE) {
+            metrics.queueEntries.with(name).setSupplier(queue::size);
+            metrics.queueEntriesMax.with(name).set(queue.sizeMax());
+        }
+        if (queue.bytesMax() < Long.MAX_VALUE) {
+            metrics.queueBytes.with(name).setSupplier(queue::bytes);
+            metrics.queueBytesMax.with(name).set(queue.bytesMax());
+        }
+    }
+
+    /** The queue of a thread pool. */
+    public void register(String name, ExecutorService pool) {
+        if (pool instanceof ThreadPoolExecutor threads) {
+            metrics.queueEntries.with(name).setSupplier(() -> threads.getQueue().size());
+            metrics.queueEntriesMax
+                    .with(name)
+                    .set(threads.getQueue().size() + threads.getQueue().remainingCapacity());
+        }
+    }
+
+    public void register(LeaseMemory leases) {
+        metrics.queueBytes.with("leases").setSupplier(leases::bytes);
+        metrics.queueBytesMax.with("leases").set(leases.bytesMax());
+    }
+
+    public void register(WatchHub watches) {
+        metrics.queueEntries.with("watch-events").setSupplier(watches::eventsPending);
+        metrics.queueBytes.with("watch-events").setSupplier(watches::bytesPending);
+        metrics.queueBytesMax.with("watch-events").set(watches.bytesPendingMax());
+    }
+
+    public void register(MvccStore store) {
+        metrics.queueBytes.with("store-overlay").setSupplier(store::overlayBytes);
+        metrics.queueBytesMax.with("store-overlay").set(store.overlayBytesMax());
+        metrics.compressionSavedBytes.setSupplier(store::savedBytes);
+        metrics.lmdbPageSizeBytes.setSupplier(() -> store.backendStats().pageBytes());
+        metrics.lmdbPages.setSupplier(() -> store.backendStats().pages());
+        metrics.lmdbPagesFree.setSupplier(() -> store.backendStats().pagesFree());
+        metrics.lmdbMapSizeBytes.setSupplier(() -> store.backendStats().mapBytes());
+        metrics.lmdbReaders.setSupplier(() -> store.backendStats().readers());
+        metrics.lmdbReadersMax.setSupplier(() -> store.backendStats().readersMax());
+    }
+}

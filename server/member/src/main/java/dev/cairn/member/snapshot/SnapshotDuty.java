@@ -1,0 +1,148 @@
+package dev.cairn.member.snapshot;
+
+import dev.cairn.member.loop.LogLoop;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.ConfStateFormat;
+import dev.cairn.member.membership.V2StoreFormat;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.mvcc.Flusher;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.wal.SnapStore;
+import dev.cairn.wal.WalDirectory;
+import dev.cairn.wal.WalWriter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes a Raft snapshot whenever enough entries have been applied since the last one, and then releases the log before
+ * it.
+ *
+ * <p>The apply loop marks an index. This duty, on the housekeeping thread, waits until the store is durable up to that
+ * index, writes the {@code .snap} file, and only then has the log record it. So the log never starts after the durable
+ * state of the store: whenever the process crashes, each entry is in the log or in the store.
+ */
+public final class SnapshotDuty implements Duty {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotDuty.class);
+    private static final long PURGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private record Mark(long index, long term, Cluster.View cluster) {}
+
+    private final Cluster cluster;
+    private final Flusher flusher;
+    private final SnapStore snapshots;
+    private final LogLoop log;
+    private final long entriesBetween;
+    private final int filesKept;
+    private final Path walDirectory;
+    private final WalWriter wal;
+    private final int segmentsKept;
+    /**
+     * The snapshot to write. Set by the apply loop while it is null; cleared by this duty when the snapshot is written.
+     */
+    private volatile @Nullable Mark mark;
+
+    private volatile boolean forced;
+    private volatile long lastIndex;
+    private long nextPurgeNanos;
+
+    /** Set when the log has released segments. Deleting them soon keeps a fast log from piling up gigabytes. */
+    private final AtomicBoolean recorded = new AtomicBoolean();
+
+    /**
+     * @param entriesBetween a snapshot is written when more than this many entries have been applied since the last
+     * @param filesKept how many {@code .snap} files to keep; 0 for all
+     * @param wal used only to find the segments that it still holds
+     * @param segmentsKept how many log segments to keep; 0 for all
+     * @param lastIndex the index of the newest snapshot
+     */
+    public SnapshotDuty(
+            Cluster cluster,
+            Flusher flusher,
+            SnapStore snapshots,
+            LogLoop log,
+            long entriesBetween,
+            int filesKept,
+            Path walDirectory,
+            WalWriter wal,
+            int segmentsKept,
+            long lastIndex,
+            long nowNanos) {
+        this.cluster = cluster;
+        this.flusher = flusher;
+        this.snapshots = snapshots;
+        this.log = log;
+        this.entriesBetween = entriesBetween;
+        this.filesKept = filesKept;
+        this.walDirectory = walDirectory;
+        this.wal = wal;
+        this.segmentsKept = segmentsKept;
+        this.lastIndex = lastIndex;
+        this.nextPurgeNanos = nowNanos + PURGE_INTERVAL_NANOS;
+    }
+
+    /**
+     * Requests a snapshot at the entry that is being applied, regardless of how few entries there are since the last.
+     * Apply loop only.
+     */
+    public void force() {
+        forced = true;
+    }
+
+    /**
+     * A snapshot from the leader has replaced the store. It is already on disk and recorded in the log. Apply loop
+     * only.
+     */
+    public void onInstalled(long index) {
+        lastIndex = index;
+        mark = null;
+    }
+
+    /** An entry has been applied. Apply loop only. */
+    public void onApplied(long index, long term) {
+        if ((forced || index - lastIndex > entriesBetween) && mark == null) {
+            LOG.atInfo()
+                    .setMessage("triggering snapshot")
+                    .addKeyValue("local-member-applied-index", index)
+                    .addKeyValue("local-member-snapshot-index", lastIndex)
+                    .addKeyValue("local-member-snapshot-count", entriesBetween)
+                    .addKeyValue("snapshot-forced", forced)
+                    .log();
+            forced = false;
+            mark = new Mark(index, term, cluster.view());
+        }
+    }
+
+    @Override
+    public int doWork(long nowNanos) throws IOException {
+        if (recorded.getAndSet(false) || nowNanos - nextPurgeNanos >= 0) {
+            nextPurgeNanos = nowNanos + PURGE_INTERVAL_NANOS;
+            snapshots.purge(filesKept);
+            // A received database is no longer needed once the store is durable beyond its index.
+            snapshots.purgeDatabases(flusher.durableIndex() + 1);
+            WalDirectory.purge(walDirectory, segmentsKept, wal.firstHeldSequence());
+        }
+        Mark due = mark;
+        if (due == null || flusher.durableIndex() < due.index()) {
+            return 0;
+        }
+        SnapshotMetadata metadata =
+                new SnapshotMetadata(ConfStateFormat.confState(due.cluster()), due.index(), due.term());
+        snapshots.save(new Snapshot(V2StoreFormat.encode(due.cluster()), metadata));
+        log.markSnapshot(metadata, () -> {
+            recorded.set(true);
+            LOG.atInfo()
+                    .setMessage("saved snapshot to disk")
+                    .addKeyValue("snapshot-index", due.index())
+                    .log();
+        });
+        lastIndex = Math.max(lastIndex, due.index());
+        mark = null;
+        return 1;
+    }
+}

@@ -1,0 +1,231 @@
+package dev.cairn.member.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import dev.cairn.lease.ExpirySink;
+import dev.cairn.lease.Lessor;
+import dev.cairn.lease.LessorOptions;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.membership.ChangeListener;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.ConfStateFormat;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberFormat;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.DowngradeVersionTestRequest;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.membershippb.Attributes;
+import dev.cairn.proto.membershippb.ClusterMemberAttrSetRequest;
+import dev.cairn.proto.membershippb.ClusterVersionSetRequest;
+import dev.cairn.proto.membershippb.DowngradeInfoSetRequest;
+import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.ConfChangeFormat;
+import dev.cairn.raft.message.ConfChangeType;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
+import dev.cairn.raft.message.IdSet;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Goal: each kind of entry about the cluster itself is applied, and an unknown entry is an error. Method: apply entries
+ * one by one to a store in memory, and reload the cluster from it.
+ */
+class ClusterEntriesTest {
+    private static final long SELF = 1;
+    private static final long OTHER = 2;
+
+    private final MemoryBackend.Disk disk = new MemoryBackend.Disk();
+    private final MvccStore store = MvccStore.open(StoreOptions.of(disk));
+    private final Cluster cluster = new Cluster(new MemberIdentity(9, SELF), store);
+    private final List<String> events = new ArrayList<>();
+    private Applier applier = applier();
+    private long index;
+
+    @BeforeEach
+    void found() {
+        change(ConfChangeType.ADD_NODE, member(SELF, false));
+        change(ConfChangeType.ADD_NODE, member(OTHER, false));
+        events.clear();
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    @Test
+    void shouldKeepADowngradeAcrossARestart() {
+        DowngradeInfoSetRequest.Builder set =
+                DowngradeInfoSetRequest.newBuilder().setEnabled(true).setVer("3.6.0");
+        apply(InternalRaftRequest.newBuilder().setDowngradeInfoSet(set));
+        assertThat(reloaded().downgradeTarget()).isEqualTo("3.6.0");
+
+        apply(InternalRaftRequest.newBuilder().setDowngradeInfoSet(set.setEnabled(false)));
+        assertThat(reloaded().downgradeTarget()).isNull();
+    }
+
+    @Test
+    void shouldForceASnapshotWhenTheVersionGoesBack() {
+        version("3.7.0");
+        assertThat(events).isEmpty();
+        version("3.6.0");
+        assertThat(events).containsExactly("snapshot");
+        assertThat(reloaded().version()).isEqualTo("3.6.0");
+        assertThat(reloaded().storageVersion()).isEqualTo("3.6.0");
+        version("3.7.0");
+        assertThat(events).hasSize(1);
+    }
+
+    @Test
+    void shouldFailOnANewerClusterVersion() {
+        assertThatThrownBy(() -> version("3.8.0")).hasMessageContaining("invalid downgrade");
+    }
+
+    @Test
+    void shouldApplyPublishedAttributes() {
+        apply(InternalRaftRequest.newBuilder()
+                .setClusterMemberAttrSet(ClusterMemberAttrSetRequest.newBuilder()
+                        .setMemberID(OTHER)
+                        .setMemberAttributes(Attributes.newBuilder().setName("two"))));
+        assertThat(Objects.requireNonNull(reloaded().member(OTHER)).name()).isEqualTo("two");
+    }
+
+    @Test
+    void shouldIgnoreRequestsWithoutEffect() {
+        long before = store.currentRevision();
+        apply(InternalRaftRequest.newBuilder()
+                .setDowngradeVersionTest(
+                        DowngradeVersionTestRequest.newBuilder().setVer("3.7.0")));
+        apply(InternalRaftRequest.newBuilder().setID(3).setUnknownFields(field(2)));
+        assertThat(store.currentRevision()).isEqualTo(before);
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void shouldFailOnAnUnknownRequest() {
+        assertThatThrownBy(() -> apply(InternalRaftRequest.newBuilder().setUnknownFields(field(4711))))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("unsupported request");
+        assertThatThrownBy(() -> applier.apply(new Entry(1, index + 1, EntryType.CONF_CHANGE_V2, ByteString.EMPTY)))
+                .isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void shouldReportItsOwnRemoval() {
+        change(ConfChangeType.REMOVE_NODE, member(SELF, false));
+        assertThat(events).containsExactly("removed", "change null");
+        assertThat(reloaded().removed()).containsExactly(SELF);
+    }
+
+    @Test
+    void shouldRefuseTheRemovalOfTheLastVoter() {
+        change(ConfChangeType.REMOVE_NODE, member(OTHER, false));
+        ConfChange applied = change(ConfChangeType.REMOVE_NODE, member(SELF, false));
+        assertThat(applied.nodeId()).isZero();
+        assertThat(events).containsExactly("change null", "change MEMBER_NOT_ENOUGH_STARTED");
+    }
+
+    @Test
+    void shouldLimitTheNumberOfLearners() {
+        change(ConfChangeType.ADD_LEARNER_NODE, member(3, true));
+        change(ConfChangeType.ADD_LEARNER_NODE, member(4, true));
+        assertThat(events).containsExactly("change null", "change TOO_MANY_LEARNERS");
+    }
+
+    @Test
+    void shouldPromoteALearner() {
+        change(ConfChangeType.ADD_LEARNER_NODE, member(3, true));
+        ByteString promotion = MemberFormat.encodeChange(new MemberFormat.Change(member(3, false), true));
+        change(ConfChangeType.ADD_NODE, 3, promotion);
+        assertThat(reloaded().member(3)).isEqualTo(member(3, false));
+    }
+
+    @Test
+    void shouldUpdatePeerUrlsUnlessAnotherMemberHasThem() {
+        Member moved = new Member(OTHER, List.of("http://new:2"), false, "", List.of());
+        change(ConfChangeType.UPDATE_NODE, moved);
+        change(ConfChangeType.UPDATE_NODE, new Member(OTHER, member(SELF, false).peerUrls(), false, "", List.of()));
+        assertThat(events).containsExactly("change null", "change PEER_URL_EXISTS");
+        assertThat(reloaded().member(OTHER)).isEqualTo(moved);
+    }
+
+    @Test
+    void shouldStoreTheConfigurationWithTheIndexOfItsEntry() throws IOException {
+        store.close();
+        try (MvccStore restarted = MvccStore.open(StoreOptions.of(disk))) {
+            assertThat(restarted.appliedState().index()).isEqualTo(index);
+            assertThat(ConfStateFormat.voters(restarted.appliedState().confState()))
+                    .isEqualTo(IdSet.of(SELF, OTHER));
+        }
+    }
+
+    private Applier applier() {
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
+        store.setLeases(lessor);
+        ChangeListener listener = new ChangeListener() {
+            @Override
+            public void applied(long changeId, Cluster.View members, @Nullable EtcdError refusal) {
+                events.add("change " + refusal);
+            }
+
+            @Override
+            public void removedSelf() {
+                events.add("removed");
+            }
+        };
+        ClusterChanges changes = new ClusterChanges(cluster, 1, listener, () -> events.add("snapshot"));
+        return PlainApplier.of(store, lessor, changes, id -> null);
+    }
+
+    private void version(String version) {
+        apply(InternalRaftRequest.newBuilder()
+                .setClusterVersionSet(ClusterVersionSetRequest.newBuilder().setVer(version)));
+    }
+
+    private void apply(InternalRaftRequest.Builder request) {
+        index++;
+        applier.apply(new Entry(1, index, EntryType.NORMAL, request.build().toByteString()));
+    }
+
+    private ConfChange change(ConfChangeType type, Member member) {
+        return change(type, member.id(), MemberFormat.encode(member));
+    }
+
+    private ConfChange change(ConfChangeType type, long member, ByteString context) {
+        index++;
+        ConfChange change = new ConfChange(index, type, member, context);
+        return Objects.requireNonNull(
+                applier.apply(new Entry(1, index, EntryType.CONF_CHANGE, ConfChangeFormat.encode(change))));
+    }
+
+    private Cluster.View reloaded() {
+        return new Cluster(new MemberIdentity(9, SELF), store).view();
+    }
+
+    private static Member member(long id, boolean learner) {
+        return new Member(id, List.of("http://h:" + id), learner, "", List.of());
+    }
+
+    private static UnknownFieldSet field(int number) {
+        return UnknownFieldSet.newBuilder()
+                .addField(
+                        number,
+                        UnknownFieldSet.Field.newBuilder()
+                                .addLengthDelimited(ByteString.EMPTY)
+                                .build())
+                .build();
+    }
+}

@@ -1,0 +1,65 @@
+package dev.cairn.member.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.lease.ExpirySink;
+import dev.cairn.lease.Lessor;
+import dev.cairn.lease.LessorOptions;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import org.junit.jupiter.api.Test;
+
+class LeaseMemoryTest {
+    private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
+    private final Lessor lessor = new Lessor(store, new LessorOptions(1, 0), ExpirySink.NONE, 0);
+    private final LeaseMemory memory = new LeaseMemory(lessor, 1000);
+
+    private static PutRequest put(String key, long lease) {
+        return PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setLease(lease)
+                .build();
+    }
+
+    private boolean admits(PutRequest put) {
+        TxnRequest inner = TxnRequest.newBuilder()
+                .addFailure(RequestOp.newBuilder().setRequestPut(put))
+                .build();
+        TxnRequest nested = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestTxn(inner))
+                .build();
+        boolean alone = memory.hasRoomFor(InternalRaftRequest.newBuilder().setPut(put));
+        assertThat(memory.hasRoomFor(InternalRaftRequest.newBuilder().setTxn(nested)))
+                .isEqualTo(alone);
+        return alone;
+    }
+
+    @Test
+    void shouldRefuseOnlyWhatAddsALeaseOrALeasedKey() throws Exception {
+        store.setLeases(lessor);
+        InternalRaftRequest.Builder grant =
+                InternalRaftRequest.newBuilder().setLeaseGrant(LeaseGrantRequest.getDefaultInstance());
+        assertThat(memory.hasRoomFor(grant)).isTrue();
+        lessor.grant(1, 60, 0);
+        int keys = 0;
+        while (keys < 100 && admits(put("key" + keys, 1))) {
+            store.put(put("key" + keys++, 1));
+        }
+        assertThat(keys).isEqualTo(9);
+        assertThat(memory.hasRoomFor(grant)).isFalse();
+        assertThat(admits(put("key0", 1))).isTrue();
+        assertThat(admits(put("other", 0))).isTrue();
+
+        store.put(put("key0", 0));
+        assertThat(admits(put("other", 1))).isTrue();
+        store.deleteKeys(lessor.revoke(1));
+        assertThat(memory.bytes()).isZero();
+    }
+}

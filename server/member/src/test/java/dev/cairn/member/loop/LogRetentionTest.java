@@ -1,0 +1,74 @@
+package dev.cairn.member.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.raft.MemoryRaftStorage;
+import dev.cairn.raft.PeerProgress;
+import dev.cairn.raft.message.ConfState;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Which entries a leader keeps for a follower that has stopped. */
+class LogRetentionTest {
+    private static final ConfState MEMBERS = ConfState.ofVoters(1, 2, 3);
+    private static final int RETAINED = 5000;
+
+    private final MemoryRaftStorage storage = new MemoryRaftStorage();
+    private long match = 100;
+
+    private LogRetention retention(long retained) {
+        return new LogRetention(
+                storage,
+                retained,
+                new LogPins(),
+                () -> List.of(
+                        new PeerProgress(PeerProgress.State.PROBE, match, match + 1, false, true, false, 0, 0, false)));
+    }
+
+    private void apply(LogRetention retention, long entries, int bytes) {
+        ByteString data = ByteString.copyFrom(new byte[bytes]);
+        for (long i = 0; i < entries; i++) {
+            long index = storage.lastIndex() + 1;
+            storage.append(List.of(new Entry(1, index, EntryType.NORMAL, data)));
+            retention.onApplied(index, MEMBERS, 0);
+            assertThat(retention.bytes()).isLessThanOrEqualTo(HeapShare.QUEUE_BYTES_MAX);
+        }
+    }
+
+    private long kept() {
+        return storage.lastIndex() - storage.firstIndex() + 1;
+    }
+
+    @Test
+    void shouldKeepWhatAFollowerLacksUntilItHasCaughtUp() {
+        LogRetention retention = retention(RETAINED);
+        apply(retention, 100_000, 300);
+        assertThat(storage.firstIndex()).isLessThanOrEqualTo(match + 1);
+
+        match = storage.lastIndex();
+        apply(retention, 1000, 300);
+        assertThat(kept()).isEqualTo(RETAINED + 1000);
+    }
+
+    @Test
+    void shouldGiveUpOnlyThatFollowerAtTheLimit() {
+        LogRetention retention = retention(RETAINED);
+        while (storage.firstIndex() == 1) {
+            apply(retention, 1, 4000);
+        }
+        assertThat(kept()).isEqualTo(RETAINED);
+
+        apply(retention, 3000, 4000);
+        assertThat(kept()).isEqualTo(RETAINED);
+    }
+
+    @Test
+    void shouldKeepNoMoreThanALowerSettingAsksFor() {
+        apply(retention(100), 10_000, 300);
+
+        assertThat(kept()).isEqualTo(100);
+    }
+}

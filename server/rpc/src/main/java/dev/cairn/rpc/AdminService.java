@@ -1,0 +1,270 @@
+package dev.cairn.rpc;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.auth.AuthInfo;
+import dev.cairn.auth.Operation;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.accounting.KeyExplorer;
+import dev.cairn.member.accounting.Timeline;
+import dev.cairn.member.accounting.UsageReport;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.MemberReports;
+import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.audit.RecentAudit;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.accounting.PrefixQuotas;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.cairnpb.AdminGrpc;
+import dev.cairn.proto.cairnpb.AuditTailRequest;
+import dev.cairn.proto.cairnpb.AuditTailResponse;
+import dev.cairn.proto.cairnpb.Author;
+import dev.cairn.proto.cairnpb.BrowseRequest;
+import dev.cairn.proto.cairnpb.HistoryRequest;
+import dev.cairn.proto.cairnpb.HistoryResponse;
+import dev.cairn.proto.cairnpb.IdentityResponse;
+import dev.cairn.proto.cairnpb.KeyVersion;
+import dev.cairn.proto.cairnpb.KeysResponse;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.NoArguments;
+import dev.cairn.proto.cairnpb.OverviewResponse;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.cairnpb.QuotaListResponse;
+import dev.cairn.proto.cairnpb.QuotaUsage;
+import dev.cairn.proto.cairnpb.ReportRequest;
+import dev.cairn.proto.cairnpb.SearchRequest;
+import dev.cairn.proto.cairnpb.UsageRequest;
+import dev.cairn.proto.cairnpb.UsageResponse;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** {@code cairnpb.Admin}: accounting, quotas, and what the console shows. Thread-safe; no call blocks. */
+public final class AdminService extends AdminGrpc.AdminImplBase {
+    private static final int TEXT_BYTES_MAX = 256;
+
+    /** The member that serves. */
+    public record Local(long id, String name, MvccStore store, MemberStatus status, Proposer proposer, Access access) {}
+
+    private final Local member;
+    private final MvccStore store;
+    private final MemberReports reports;
+    private final RecentAudit audit;
+    private final Timeline timeline;
+    private final Executor pages;
+    private final Executor scans;
+
+    /**
+     * @param pages runs reads of a fraction of a second
+     * @param scans runs reads of the whole store
+     */
+    public AdminService(
+            Local member, MemberReports reports, RecentAudit audit, Timeline timeline, Executor pages, Executor scans) {
+        this.member = member;
+        this.store = member.store();
+        this.reports = reports;
+        this.audit = audit;
+        this.timeline = timeline;
+        this.pages = pages;
+        this.scans = scans;
+    }
+
+    private interface Read<R> {
+        R run() throws KvException;
+    }
+
+    @Override
+    public void usage(UsageRequest request, StreamObserver<UsageResponse> call) {
+        Context context = Context.current();
+        if (fits(request.getPrefix(), PrefixQuotas.PREFIX_BYTES_MAX, call)
+                && fits(request.getSeparator(), TEXT_BYTES_MAX, call)) {
+            read(
+                    Operation.USAGE,
+                    KeyRange.ofPrefix(request.getPrefix()),
+                    () -> UsageReport.of(store, request, context::isCancelled),
+                    call);
+        }
+    }
+
+    @Override
+    public void browse(BrowseRequest request, StreamObserver<KeysResponse> call) {
+        if (fits(request.getSeparator(), TEXT_BYTES_MAX, call)) {
+            read(
+                    Operation.BROWSE,
+                    KeyRange.ofPrefix(request.getPrefix()),
+                    () -> KeyExplorer.browse(store, request),
+                    call);
+        }
+    }
+
+    @Override
+    public void search(SearchRequest request, StreamObserver<KeysResponse> call) {
+        if (fits(request.getText(), TEXT_BYTES_MAX, call)) {
+            read(
+                    Operation.SEARCH,
+                    KeyRange.ofPrefix(request.getPrefix()),
+                    () -> KeyExplorer.search(store, request),
+                    call);
+        }
+    }
+
+    @Override
+    public void history(HistoryRequest request, StreamObserver<HistoryResponse> call) {
+        if (request.getKey().isEmpty()) {
+            Calls.refuse(call, EtcdError.EMPTY_KEY);
+            return;
+        }
+        read(
+                Operation.HISTORY,
+                KeyRange.single(request.getKey()),
+                () -> KeyExplorer.history(store, request.getKey()),
+                call,
+                history -> {
+                    ReportRequest.Builder wanted = ReportRequest.newBuilder();
+                    history.getVersionsList().forEach(version -> wanted.addAuthorRevisions(version.getRevision()));
+                    reports.ask(wanted.build())
+                            .thenAccept(members -> Calls.answer(call, withAuthors(history, members)));
+                });
+    }
+
+    private static HistoryResponse withAuthors(HistoryResponse history, List<MemberOverview> members) {
+        Map<Long, List<Author>> authors = members.stream()
+                .flatMap(each -> each.getReport().getAuthorsList().stream())
+                .collect(Collectors.groupingBy(Author::getRevision));
+        HistoryResponse.Builder result = history.toBuilder();
+        for (int i = 0; i < history.getVersionsCount(); i++) {
+            KeyVersion.Builder version = result.getVersionsBuilder(i);
+            long endedLease = version.getDeleted() && i + 1 < history.getVersionsCount()
+                    ? history.getVersions(i + 1).getLease()
+                    : 0;
+            for (Author author : authors.getOrDefault(version.getRevision(), List.of())) {
+                if (author.getLease() == 0 || (author.getLease() == endedLease && !version.hasAuthor())) {
+                    version.setAuthor(author);
+                }
+            }
+        }
+        return result.build();
+    }
+
+    /** Reads if the caller may read the whole range, and still may afterwards. */
+    private <R> void read(Operation operation, KeyRange range, Read<R> read, StreamObserver<R> call, Consumer<R> then) {
+        RangeRequest keys = RangeRequest.newBuilder()
+                .setKey(range.start())
+                .setRangeEnd(range.isSingle() ? ByteString.EMPTY : range.rangeEnd())
+                .build();
+        Consumer<AuthInfo> permitted = who -> Calls.runOn(operation == Operation.USAGE ? scans : pages, call, () -> {
+            try {
+                R result = read.run();
+                if (member.access().isStale(who)) {
+                    Calls.refuse(call, EtcdError.AUTH_OLD_REVISION);
+                } else {
+                    then.accept(result);
+                }
+            } catch (KvException e) {
+                Calls.refuse(call, EtcdError.of(e));
+            }
+        });
+        member.access()
+                .check(
+                        operation,
+                        keys,
+                        Caller.current().credentials(),
+                        Completion.of(permitted, error -> Calls.refuse(call, error)));
+    }
+
+    private <R> void read(Operation operation, KeyRange range, Read<R> read, StreamObserver<R> call) {
+        read(operation, range, read, call, result -> Calls.answer(call, result));
+    }
+
+    private static boolean fits(ByteString text, int bytesMax, StreamObserver<?> call) {
+        if (text.size() > bytesMax) {
+            refuse(call, Status.INVALID_ARGUMENT, "argument of " + text.size() + " bytes; the limit is " + bytesMax);
+        }
+        return text.size() <= bytesMax;
+    }
+
+    private static void refuse(StreamObserver<?> call, Status status, String reason) {
+        Calls.refuse(call, status.withDescription("etcdserver: " + reason).asRuntimeException());
+    }
+
+    @Override
+    public void quotaList(NoArguments request, StreamObserver<QuotaListResponse> call) {
+        Calls.answer(
+                call,
+                QuotaListResponse.newBuilder()
+                        .addAllQuotas(store.quotas().list())
+                        .build());
+    }
+
+    @Override
+    public void quotaSet(PrefixQuota quota, StreamObserver<QuotaUsage> call) {
+        if (!fits(quota.getPrefix(), PrefixQuotas.PREFIX_BYTES_MAX, call)) {
+            return;
+        }
+        if ((quota.getMaxKeys() | quota.getMaxBytes() | quota.getSoftKeys() | quota.getSoftBytes()) < 0) {
+            refuse(call, Status.INVALID_ARGUMENT, "the limits of a quota must not be negative");
+            return;
+        }
+        reports.ask(ReportRequest.getDefaultInstance()).thenAccept(members -> {
+            for (MemberOverview each : members) {
+                // Once quotas are on, a member that is down must not prevent a change.
+                if (!each.hasReport() && store.quotas().isEmpty()) {
+                    String state = each.getVersion().isEmpty()
+                            ? "does not respond"
+                            : "runs etcd " + each.getVersion() + " or a Cairn without them";
+                    refuse(
+                            call,
+                            Status.FAILED_PRECONDITION,
+                            "all members must support quotas, but member \"" + each.getName() + "\" ("
+                                    + Long.toHexString(each.getId()) + ") " + state);
+                    return;
+                }
+            }
+            member.proposer().propose(QuotaEntry.of(quota), Calls.answering(call, result ->
+                    (QuotaUsage) QuotaEntry.unlessRefused(result)));
+        });
+    }
+
+    @Override
+    public void auditTail(AuditTailRequest request, StreamObserver<AuditTailResponse> call) {
+        Calls.answer(
+                call,
+                AuditTailResponse.newBuilder()
+                        .addAllLines(audit.lines(request.getConsoleOnly()))
+                        .build());
+    }
+
+    @Override
+    public void identity(NoArguments request, StreamObserver<IdentityResponse> call) {
+        Calls.answer(
+                call,
+                IdentityResponse.newBuilder()
+                        .setUser(member.access().nameOf(Caller.current().credentials()))
+                        .setMember(member.name())
+                        .build());
+    }
+
+    @Override
+    public void overview(NoArguments request, StreamObserver<OverviewResponse> call) {
+        reports.ask(ReportRequest.getDefaultInstance())
+                .thenAccept(members -> Calls.answer(
+                        call,
+                        OverviewResponse.newBuilder()
+                                .setMember(member.id())
+                                .setLeader(member.status().leader())
+                                .setRevision(store.currentRevision())
+                                .setCompactRevision(Math.max(0, store.compactedRevision()))
+                                .addAllMembers(members)
+                                .addAllSamples(timeline.samples())
+                                .build()));
+    }
+}

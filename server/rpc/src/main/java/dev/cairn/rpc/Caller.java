@@ -1,0 +1,122 @@
+package dev.cairn.rpc;
+
+import dev.cairn.member.access.Credentials;
+import dev.cairn.transport.gateway.HttpOrigin;
+import dev.cairn.transport.net.EventLoops;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.net.SocketAddress;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The identity of a call's client as the call shows it: the token in its metadata, the certificate of its connection,
+ * and the event loop of its connection, on which the call's state can be used without a lock. There is one for each
+ * call, in its {@link Context}. Code that continues a call on another thread passes the caller on as a value.
+ * Immutable.
+ */
+public final class Caller {
+    /** The metadata key of the token from gRPC clients. */
+    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** The metadata key of the token for calls that come from HTTP. */
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Marks calls that the gateway makes for its clients: the gateway's certificate does not identify them. */
+    private static final Metadata.Key<String> GATEWAY =
+            Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final Context.Key<Caller> CURRENT = Context.key("dev.cairn.caller");
+
+    private final Credentials credentials;
+
+    private final @Nullable SocketAddress connection;
+
+    Caller(Credentials credentials) {
+        this(credentials, null);
+    }
+
+    private Caller(Credentials credentials, @Nullable SocketAddress connection) {
+        this.connection = connection;
+        this.credentials = credentials;
+    }
+
+    /** The caller of the call that the current thread is processing. */
+    public static Caller current() {
+        Caller caller = currentOrNull();
+        if (caller == null) {
+            throw new IllegalStateException("no caller in the context of the call");
+        }
+        return caller;
+    }
+
+    /** Like {@link #current}, but null when the current thread is not processing a call. */
+    static @Nullable Caller currentOrNull() {
+        return CURRENT.get();
+    }
+
+    /** A context for inner calls that do not belong to a client's call, with the credentials to use. */
+    public static Context inContext(Credentials credentials) {
+        return Context.ROOT.withValue(CURRENT, new Caller(credentials));
+    }
+
+    /** The event loop of the call's connection. */
+    public Executor eventLoop() {
+        return credentials.executor();
+    }
+
+    /** The client's address, which identifies the connection; null for a call of the member itself. */
+    @Nullable
+    SocketAddress connection() {
+        return connection;
+    }
+
+    /** The credentials that the call contains. */
+    Credentials credentials() {
+        return credentials;
+    }
+
+    /** Stores the caller of each call in its context. Thread-safe. */
+    public static final class Interceptor implements ServerInterceptor {
+        @Override
+        public <Q, R> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
+
+            Caller caller = new Caller(
+                    new Credentials(
+                            tokenIn(metadata),
+                            identifyingSession(call.getAttributes(), metadata),
+                            call.getAttributes().get(EventLoops.OF_CONNECTION)),
+                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+            return Contexts.interceptCall(Context.current().withValue(CURRENT, caller), call, metadata, next);
+        }
+
+        private static @Nullable SSLSession identifyingSession(Attributes attributes, Metadata metadata) {
+            HttpOrigin origin = attributes.get(HttpOrigin.KEY);
+            if (origin != null) {
+                return origin.console() ? origin.session() : null;
+            }
+            SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+            return session == null || metadata.containsKey(GATEWAY) ? null : session;
+        }
+
+        private static @Nullable String tokenIn(Metadata metadata) {
+            String token = first(metadata, TOKEN);
+            return token == null ? first(metadata, AUTHORIZATION) : token;
+        }
+
+        /** The first of several values counts, as in etcd. {@link Metadata#get} returns the last. */
+        private static @Nullable String first(Metadata metadata, Metadata.Key<String> key) {
+            Iterable<String> values = metadata.getAll(key);
+            return values == null ? null : values.iterator().next();
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.cairn.rpc;
+
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+
+/** Sends results to unary calls. Thread-safe, provided that each call gets one result. */
+final class Calls {
+    private Calls() {}
+
+    /**
+     * A completion whose errors end the call. Reads of keys extend it instead of using {@link Completion#after}, which
+     * costs each of them another object.
+     */
+    abstract static class Forwarding<V> implements Completion<V> {
+        private final StreamObserver<?> call;
+
+        Forwarding(StreamObserver<?> call) {
+            this.call = call;
+        }
+
+        @Override
+        public void fail(EtcdError error) {
+            refuse(call, error);
+        }
+
+        @Override
+        public boolean isAbandoned() {
+            return call instanceof ServerCallStreamObserver<?> server && server.isCancelled();
+        }
+    }
+
+    /** A completion that answers the call with the converted value. */
+    static <V, R> Completion<V> answering(StreamObserver<R> call, Function<V, R> answer) {
+        return new Forwarding<>(call) {
+            @Override
+            public void complete(V value) {
+                R response;
+                try {
+                    response = answer.apply(value);
+                } catch (RuntimeException | Error e) {
+                    call.onError(e);
+                    if (e instanceof Error error) {
+                        throw error;
+                    }
+                    return;
+                }
+                Calls.answer(call, response);
+            }
+        };
+    }
+
+    /** Runs the call's work on an executor. Refuses the call when the executor's queue is full. */
+    static void runOn(Executor executor, StreamObserver<?> call, Runnable work) {
+        try {
+            executor.execute(() -> {
+                try {
+                    work.run();
+                } catch (OutOfMemoryError e) {
+                    // The memory of this call has been released by now, and only its response depends on it.
+                    refuse(call, EtcdError.RESPONSE_TOO_LARGE);
+                } catch (RuntimeException | Error e) {
+                    call.onError(Status.INTERNAL
+                            .withDescription(e.toString())
+                            .withCause(e)
+                            .asRuntimeException());
+                    if (e instanceof Error error) {
+                        throw error;
+                    }
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            refuse(call, EtcdError.TOO_MANY_REQUESTS);
+        }
+    }
+
+    static <R> void answer(StreamObserver<R> call, R response) {
+        // A cancelled call accepts no response, which is not an error.
+        if (call instanceof ServerCallStreamObserver<R> server && server.isCancelled()) {
+            discard(response);
+            return;
+        }
+        call.onNext(response);
+        call.onCompleted();
+    }
+
+    /** Releases the parts of the store that an unsent response holds. */
+    static void discard(Object response) {
+        if (response instanceof EncodedResponse encoded) {
+            encoded.close();
+        }
+    }
+
+    static void refuse(StreamObserver<?> call, EtcdError error) {
+        refuse(call, error.asException());
+    }
+
+    static void refuse(StreamObserver<?> call, StatusRuntimeException error) {
+        if (call instanceof ServerCallStreamObserver<?> server && server.isCancelled()) {
+            return;
+        }
+        call.onError(error);
+    }
+}

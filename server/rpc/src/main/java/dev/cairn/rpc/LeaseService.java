@@ -1,0 +1,227 @@
+package dev.cairn.rpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.cairn.auth.AuthInfo;
+import dev.cairn.auth.Operation;
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.lease.LeaseException;
+import dev.cairn.lease.Lessor;
+import dev.cairn.lease.TimeToLive;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.access.Credentials;
+import dev.cairn.member.api.AttachedKeys;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.member.api.WriteAdmission;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
+import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code etcdserverpb.Lease}. Grants and revocations go through the log; renewals only change a time in the leader's
+ * memory. Thread-safe; no call blocks.
+ */
+public final class LeaseService {
+    /** Sorting more leases than this would delay the other calls of the event loop. */
+    private static final int LISTED_INLINE_MAX = 1000;
+
+    private final Lessor lessor;
+    private final AttachedKeys attachedKeys;
+    private final LeaseRenewals renewals;
+    private final LeaderLessor leader;
+    private final Proposer proposer;
+    private final ReadGate reads;
+    private final WriteAdmission admission;
+    private final ResponseHeaders headers;
+    private final Access access;
+    private final LongSupplier ids;
+    private final Executor readers;
+
+    /**
+     * @param renewals of the same lessor
+     * @param leader handles requests if this member's own lessor is not the primary
+     * @param ids generates candidates for the IDs of leases whose clients leave the choice to the server
+     * @param readers runs long reads
+     */
+    public LeaseService(
+            Lessor lessor,
+            LeaseRenewals renewals,
+            LeaderLessor leader,
+            Proposer proposer,
+            ReadGate reads,
+            WriteAdmission admission,
+            ResponseHeaders headers,
+            Access access,
+            LongSupplier ids,
+            Executor readers) {
+        this.lessor = lessor;
+        this.attachedKeys = AttachedKeys.of(lessor);
+        this.renewals = renewals;
+        this.leader = leader;
+        this.proposer = proposer;
+        this.reads = reads;
+        this.admission = admission;
+        this.headers = headers;
+        this.access = access;
+        this.ids = ids;
+        this.readers = readers;
+    }
+
+    /** Creates the service definition. */
+    public ServerServiceDefinition bind() {
+        return ServerServiceDefinition.builder(ServiceDefinitions.describe(
+                        LeaseGrpc.getServiceDescriptor(), TimeToLiveMarshaller.METHOD, EncodedLeaseList.METHOD))
+                .addMethod(LeaseGrpc.getLeaseGrantMethod(), ServerCalls.asyncUnaryCall(this::leaseGrant))
+                .addMethod(LeaseGrpc.getLeaseRevokeMethod(), ServerCalls.asyncUnaryCall(this::leaseRevoke))
+                .addMethod(
+                        LeaseGrpc.getLeaseKeepAliveMethod(), ServerCalls.asyncBidiStreamingCall(this::leaseKeepAlive))
+                .addMethod(TimeToLiveMarshaller.METHOD, ServerCalls.asyncUnaryCall(this::leaseTimeToLive))
+                .addMethod(EncodedLeaseList.METHOD, ServerCalls.asyncUnaryCall(this::leaseLeases))
+                .build();
+    }
+
+    void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> call) {
+        LeaseGrantRequest chosen = request.getID() != Lessor.NO_LEASE
+                ? request
+                : request.toBuilder().setID(lessor.freeId(ids)).build();
+        InternalRaftRequest.Builder proposal = InternalRaftRequest.newBuilder().setLeaseGrant(chosen);
+        EtcdError error = admission.refusal(proposal);
+        if (error != null) {
+            Calls.refuse(call, error);
+            return;
+        }
+        Function<MessageLite, LeaseGrantResponse> answer = applied -> {
+            LeaseGrantResponse response = (LeaseGrantResponse) applied;
+            return response.toBuilder()
+                    .setHeader(headers.complete(response.getHeader()))
+                    .build();
+        };
+        proposer.propose(proposal, Calls.answering(call, answer));
+    }
+
+    void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> call) {
+        Function<MessageLite, LeaseRevokeResponse> answer = applied -> {
+            LeaseRevokeResponse response = (LeaseRevokeResponse) applied;
+            return response.toBuilder()
+                    .setHeader(headers.complete(response.getHeader()))
+                    .build();
+        };
+        proposer.propose(InternalRaftRequest.newBuilder().setLeaseRevoke(request), Calls.answering(call, answer));
+    }
+
+    StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> call) {
+        return new KeepAliveCall(
+                lessor, leader, renewals, proposer, headers, access, (ServerCallStreamObserver<LeaseKeepAliveResponse>)
+                        call);
+    }
+
+    void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {
+        Credentials caller = Caller.current().credentials();
+        Completion<LeaseTimeToLiveResponse> completion = Calls.answering(call, Function.identity());
+        reads.await(completion.after(index -> {
+            long usersRevision = access.revision();
+            Completion<LeaseTimeToLiveResponse> checked = completion.after(response -> {
+                // The permissions by which the keys were checked have changed in the meantime. The age of the caller's
+                // token does not matter here.
+                if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
+                    completion.fail(EtcdError.AUTH_OLD_REVISION);
+                } else {
+                    completion.complete(response);
+                }
+            });
+            access.check(
+                    Operation.LEASE_TIME_TO_LIVE,
+                    request,
+                    caller,
+                    checked.after(who -> timeToLive(request, caller.executor(), checked)));
+        }));
+    }
+
+    private void timeToLive(
+            LeaseTimeToLiveRequest request, Executor executor, Completion<LeaseTimeToLiveResponse> completion) {
+        LeaseTimeToLiveResponse response;
+        try {
+            response = timeToLive(request);
+        } catch (LeaseException e) {
+            leader.timeToLive(
+                    request,
+                    completion.after(answer -> completion.complete(
+                            answer.toBuilder().setHeader(headers.current()).build())));
+            return;
+        }
+        if (response != null) {
+            completion.complete(response);
+        } else {
+            attachedKeys.await(executor, completion.after(known -> timeToLive(request, executor, completion)));
+        }
+    }
+
+    void leaseLeases(LeaseLeasesRequest request, StreamObserver<EncodedLeaseList> call) {
+        Credentials caller = Caller.current().credentials();
+        Completion<AuthInfo> permitted = new Calls.Forwarding<>(call) {
+            @Override
+            public void complete(AuthInfo who) {
+                Calls.runOn(lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers, call, () -> list(call));
+            }
+        };
+        if (!lessor.isPrimary() || lessor.isCertainlyPrimary(System.nanoTime())) {
+            access.check(Operation.LEASE_LEASES, request, caller, permitted);
+            return;
+        }
+        // A leader that was paused may still have leases that its successor has revoked.
+        reads.await(permitted.after(index -> access.check(Operation.LEASE_LEASES, request, caller, permitted)));
+    }
+
+    private void list(StreamObserver<EncodedLeaseList> call) {
+        try {
+            Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor));
+        } catch (KvException e) {
+            Calls.refuse(call, EtcdError.RESPONSE_TOO_LARGE);
+        }
+    }
+
+    /** The answer from this member's state; null when keys are requested and not attached yet. */
+    private @Nullable LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) throws LeaseException {
+        if (lessor.isPrimary()) {
+            FailPoint.BEFORE_LOOKUP_WHEN_LEASE_TIME_TO_LIVE.hit();
+        }
+        TimeToLive left = lessor.timeToLive(request.getID(), System.nanoTime());
+        LeaseTimeToLiveResponse.Builder response = LeaseTimeToLiveResponse.newBuilder()
+                .setHeader(headers.current())
+                .setID(request.getID())
+                .setTTL(left.remainingSeconds())
+                .setGrantedTTL(left.grantedSeconds());
+        if (request.getKeys()) {
+            List<ByteString> keys = lessor.attachedKeys(request.getID());
+            if (keys == null) {
+                return null;
+            }
+            response.addAllKeys(keys);
+        }
+        return response.build();
+    }
+}

@@ -1,0 +1,120 @@
+package dev.cairn.rpc;
+
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.range.RangeReader;
+import dev.cairn.mvcc.range.RangeResult;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import io.grpc.stub.ServerCallStreamObserver;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One {@code RangeStream}: reads a range in chunks at one revision. Each chunk is read only after the transport has
+ * accepted the previous one, so a slow client holds one chunk of memory and no open read transaction.
+ *
+ * <p>States: waiting for the read gate, streaming, ended. At the beginning {@link #start} and {@link #drain} may run on
+ * different threads, so both take the lock. {@link #drain} sends while the transport is ready, and is called again when
+ * it becomes ready.
+ */
+final class RangeStreamCall {
+    /** As in etcd, the first chunk is small, because the size of the key-values is not known yet. */
+    private static final int FIRST_CHUNK_KEYS = 10;
+
+    private final Object lock = new Object();
+    private final ServerCallStreamObserver<EncodedRange> call;
+    private final ResponseHeaders headers;
+    private final long requestBytesMax;
+    private @Nullable RangeReader reader;
+    private BooleanSupplier stale = () -> false;
+    private int chunkKeys;
+    private boolean ended;
+
+    RangeStreamCall(
+            RangeRequest request,
+            ServerCallStreamObserver<EncodedRange> call,
+            ResponseHeaders headers,
+            long requestBytesMax) {
+        this.call = call;
+        this.headers = headers;
+        this.requestBytesMax = requestBytesMax;
+        // A negative limit means no limit. As in etcd, the chunk then has no limit either.
+        this.chunkKeys = request.getLimit() < 0 ? Integer.MAX_VALUE : FIRST_CHUNK_KEYS;
+    }
+
+    /** The error for a request that cannot be streamed; null if it can. */
+    static @Nullable EtcdError check(RangeRequest request) {
+        boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
+        boolean unsorted = request.getSortOrder() == RangeRequest.SortOrder.NONE;
+        boolean ascending = request.getSortOrder() == RangeRequest.SortOrder.ASCEND;
+        if (!unsorted && !(byKey && ascending)) {
+            return EtcdError.RANGE_STREAM_SORT;
+        }
+        boolean filtered = request.getMinModRevision() != 0
+                || request.getMaxModRevision() != 0
+                || request.getMinCreateRevision() != 0
+                || request.getMaxCreateRevision() != 0;
+        return filtered ? EtcdError.RANGE_STREAM_FILTERS : null;
+    }
+
+    /** @param isStale called at the end: whether the caller's permissions have changed since they were checked */
+    void start(RangeReader opened, BooleanSupplier isStale) {
+        synchronized (lock) {
+            reader = opened;
+            stale = isStale;
+        }
+        drain();
+    }
+
+    void drain() {
+        synchronized (lock) {
+            RangeReader source = reader;
+            if (source == null) {
+                return;
+            }
+            try {
+                while (!ended && !call.isCancelled() && call.isReady()) {
+                    sendChunk(source);
+                }
+            } catch (KvException e) {
+                ended = true;
+                Calls.refuse(call, EtcdError.of(e));
+            }
+        }
+    }
+
+    private EncodedRange last(RangeReader source, RangeResult piece) throws KvException {
+        try {
+            return EncodedRange.chunk(headers.header(source.revision()), piece.counted(source.count(), source.more()));
+        } catch (KvException e) {
+            piece.close();
+            throw e;
+        }
+    }
+
+    private void sendChunk(RangeReader source) throws KvException {
+        FailPoint.BEFORE_RANGE_STREAM_CHUNK.hit();
+        RangeResult piece = source.next(chunkKeys);
+        ended = !source.hasNext();
+        EncodedRange chunk = ended ? last(source, piece) : EncodedRange.chunk(null, piece);
+        if (!chunk.fits()) {
+            ended = true;
+            Calls.discard(chunk);
+            Calls.refuse(call, chunk.tooLong());
+            return;
+        }
+        long bytes = chunk.encodedSize();
+        call.onNext(chunk);
+        if (ended && stale.getAsBoolean()) {
+            Calls.refuse(call, EtcdError.AUTH_OLD_REVISION);
+        } else if (ended) {
+            call.onCompleted();
+        } else if (bytes < requestBytesMax / 2) {
+            chunkKeys = (int) Math.min(2L * chunkKeys, Integer.MAX_VALUE);
+        } else if (bytes > requestBytesMax * 2) {
+            chunkKeys = Math.max(1, chunkKeys / 2);
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package dev.cairn.rpc;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.auth.AuthInfo;
+import dev.cairn.auth.Operation;
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.etcdserverpb.WatchGrpc;
+import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.telemetry.metrics.Counter;
+import dev.cairn.telemetry.metrics.Family;
+import dev.cairn.telemetry.metrics.ServerMetrics;
+import dev.cairn.watch.EncodedResponse;
+import dev.cairn.watch.WatchHub;
+import dev.cairn.watch.WatchOutput;
+import dev.cairn.watch.WatchStream;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code etcdserverpb.Watch}: connects each client's stream with the watch hub. A stream is confined to the event loop
+ * of its connection: requests, readiness events and the hub's tasks run there, one at a time.
+ */
+public final class WatchService {
+    private final WatchHub hub;
+    private final Access access;
+    private final ServerMetrics metrics;
+    private final Family<Counter> failures;
+
+    /** @param failures counts failed streams by direction and kind */
+    public WatchService(WatchHub hub, Access access, ServerMetrics metrics, Family<Counter> failures) {
+        this.hub = hub;
+        this.access = access;
+        this.metrics = metrics;
+        this.failures = failures;
+    }
+
+    /** Creates the service definition. Responses bypass the generated classes, because they are already encoded. */
+    public ServerServiceDefinition bind() {
+        MethodDescriptor<WatchRequest, EncodedResponse> watch = WatchGrpc.getWatchMethod().toBuilder(
+                        ProtoUtils.marshaller(WatchRequest.getDefaultInstance()), WatchResponses.MARSHALLER)
+                .build();
+        return ServerServiceDefinition.builder(ServiceDefinitions.describe(WatchGrpc.getServiceDescriptor(), watch))
+                .addMethod(watch, ServerCalls.asyncBidiStreamingCall(this::watch))
+                .build();
+    }
+
+    private StreamObserver<WatchRequest> watch(StreamObserver<EncodedResponse> observer) {
+        return new WatchCall((ServerCallStreamObserver<EncodedResponse>) observer, Caller.current());
+    }
+
+    /** One client's stream. Confined to the executor of its call. */
+    private final class WatchCall implements StreamObserver<WatchRequest>, WatchOutput {
+        private final ServerCallStreamObserver<EncodedResponse> call;
+        private final Caller caller;
+        private final WatchStream stream;
+        private boolean requested;
+        private boolean ended;
+
+        WatchCall(ServerCallStreamObserver<EncodedResponse> call, Caller caller) {
+            this.call = call;
+            this.caller = caller;
+            call.disableAutoRequest();
+            stream = hub.open(this);
+            call.setOnReadyHandler(this::ready);
+            call.setOnCancelHandler(this::release);
+            takeNext();
+        }
+
+        @Override
+        public void onNext(WatchRequest request) {
+            // The permissions of each creation are checked separately. The next request is read after this one has been
+            // handled.
+            access.check(Operation.WATCH, request, caller.credentials(), new Completion<>() {
+                @Override
+                public void complete(AuthInfo who) {
+                    requested = false;
+                    stream.onRequest(request);
+                    takeNext();
+                }
+
+                @Override
+                public void fail(EtcdError error) {
+                    requested = false;
+                    stream.refuse(request.getCreateRequest(), reasonOf(error));
+                    takeNext();
+                }
+            });
+        }
+
+        /** The cancel reason of a refused watcher, in the format of etcd's gRPC library. */
+        private static String reasonOf(EtcdError error) {
+            EtcdError reported = switch (error) {
+                case INVALID_AUTH_TOKEN, AUTH_OLD_REVISION, USER_EMPTY -> error;
+                default -> EtcdError.PERMISSION_DENIED;
+            };
+            String code = switch (reported) {
+                case INVALID_AUTH_TOKEN -> "Unauthenticated";
+                case PERMISSION_DENIED -> "PermissionDenied";
+                default -> "InvalidArgument";
+            };
+            return "rpc error: code = " + code + " desc = " + reported.message();
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            release();
+        }
+
+        @Override
+        public void onCompleted() {
+            // A client that sends no more requests still receives events. The stream ends when the client cancels it.
+        }
+
+        @Override
+        public boolean isReady() {
+            return !ended && call.isReady();
+        }
+
+        @Override
+        public void send(EncodedResponse response) {
+            if (!ended && !call.isCancelled()) {
+                if (response.events() > 0) {
+                    FailPoint.BEFORE_SEND_WATCH_RESPONSE.hit();
+                }
+                long begun = System.nanoTime();
+                call.onNext(response);
+                sent(response.events(), System.nanoTime() - begun);
+            }
+        }
+
+        /** etcd measures the turns of a loop that it runs for each stream. Here each response counts as one turn. */
+        private void sent(int events, long nanos) {
+            if (events == 0) {
+                metrics.watchSendLoopControlStreamDurationSeconds.observeNanos(nanos);
+            } else {
+                metrics.watchSendLoopWatchStreamDurationSeconds.observeNanos(nanos);
+                metrics.watchSendLoopWatchStreamDurationPerEventSeconds.observeNanos(nanos / events);
+            }
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            caller.eventLoop().execute(task);
+        }
+
+        @Override
+        public void fail(Failure failure) {
+            if (ended || call.isCancelled()) {
+                return;
+            }
+            ended = true;
+            failures.with("send", "watch").increment();
+            call.onError(
+                    switch (failure) {
+                        case STOPPED -> EtcdError.STOPPED.asException();
+                        case TOO_MANY_REQUESTS -> EtcdError.TOO_MANY_REQUESTS.asException();
+                        case RESPONSE_TOO_LARGE ->
+                            Status.RESOURCE_EXHAUSTED
+                                    .withDescription("the events of one revision exceed the maximum message size;"
+                                            + " set fragment in the watch's create request")
+                                    .asRuntimeException();
+                    });
+        }
+
+        private void ready() {
+            stream.onReady();
+            takeNext();
+        }
+
+        private void takeNext() {
+            if (!requested && !ended && stream.acceptsRequests()) {
+                requested = true;
+                call.request(1);
+            }
+        }
+
+        private void release() {
+            ended = true;
+            stream.close();
+        }
+    }
+
+    /** The response that this service sends as the message, if it has no events; otherwise null. */
+    public static @Nullable WatchResponse notice(Object message) {
+        if (!(message instanceof EncodedResponse encoded) || encoded.events() > 0) {
+            return null;
+        }
+        try {
+            return WatchResponse.parseFrom(encoded.toByteString());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("cannot decode an encoded watch response", e);
+        }
+    }
+}

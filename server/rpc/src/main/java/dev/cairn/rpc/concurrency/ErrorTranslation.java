@@ -1,0 +1,40 @@
+package dev.cairn.rpc.concurrency;
+
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import io.grpc.Status;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Translates errors of inner calls for the client. In etcd, inner calls go through a client, which keeps the message of
+ * each error it knows but loses its code. Stateless.
+ */
+final class ErrorTranslation {
+    private static final Set<String> KNOWN =
+            Arrays.stream(EtcdError.values()).map(EtcdError::message).collect(Collectors.toUnmodifiableSet());
+
+    /** Separates code and message where a status was converted to text. */
+    private static final String TEXT_OF_STATUS = " desc = ";
+
+    private ErrorTranslation() {}
+
+    /**
+     * An error that says that the member stops keeps its code, because clients switch to another member by that code.
+     */
+    static Status ofInner(Status inner) {
+        String text = inner.getDescription();
+        if (text == null || !KNOWN.contains(text) || text.equals(EtcdError.STOPPED.message())) {
+            return inner;
+        }
+        return Status.UNKNOWN.withDescription(text);
+    }
+
+    /** A refused watch gives its reason as text, which may begin with the code. */
+    static Status ofWatch(WatchResponse refused) {
+        String text = refused.getCancelReason();
+        int begin = text.indexOf(TEXT_OF_STATUS);
+        return Status.UNKNOWN.withDescription(begin < 0 ? text : text.substring(begin + TEXT_OF_STATUS.length()));
+    }
+}

@@ -1,0 +1,217 @@
+package dev.cairn.rpc.concurrency;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RangeResponse;
+import dev.cairn.proto.etcdserverpb.ResponseHeader;
+import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.proto.mvccpb.Event;
+import dev.cairn.proto.mvccpb.KeyValue;
+import dev.cairn.proto.v3electionpb.LeaderResponse;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code Observe}: sends the leader's key and each value that it proclaims, then those of the next leader, until the
+ * client cancels.
+ * <pre>
+ * looking    reads the oldest key of the name      none -> awaiting;  found: sends it -> following
+ * awaiting   watches all keys of the name          put: sends it -> following
+ * following  watches the leader's key              put: sends it;  deleted -> looking
+ * </pre>
+ *
+ * <p>If compaction overtakes a new watch, the call starts again with looking. If the caller may not read the keys, the
+ * stream ends without an error, as in etcd. For a slow client the events of one watch response are queued at most: the
+ * next response is requested after they have been sent.
+ *
+ * <p>Confined to the event loop of the call.
+ */
+final class ObserveCall {
+    /** The client's stream. */
+    interface Output {
+        boolean isReady();
+
+        void send(LeaderResponse response);
+
+        /** Ends the stream: with an error, or normally if the status is OK. */
+        void end(Status status);
+    }
+
+    private final MemberCalls calls;
+    private final ByteString name;
+    private final Output output;
+    private final ArrayDeque<LeaderResponse> unsent = new ArrayDeque<>();
+
+    /** The next step after everything has been sent; null while a response is awaited. */
+    private @Nullable Runnable next;
+
+    private MemberCalls.@Nullable Watch watch;
+    private boolean ended;
+
+    ObserveCall(MemberCalls calls, ByteString name, Output output) {
+        this.calls = calls;
+        this.name = name;
+        this.output = output;
+    }
+
+    void start() {
+        readLeader();
+    }
+
+    /** The client's stream accepts responses again. */
+    void onReady() {
+        drain();
+    }
+
+    /** The client has cancelled the call or is disconnected. */
+    void cancel() {
+        ended = true;
+        next = null;
+        unsent.clear();
+        endWatch();
+    }
+
+    private void readLeader() {
+        calls.call(KVGrpc.getRangeMethod(), Keys.first(name), new Reply<RangeResponse>() {
+            @Override
+            public void complete(RangeResponse response) {
+                if (!ended) {
+                    looked(response);
+                }
+            }
+
+            @Override
+            public void fail(Status status) {
+                end(status);
+            }
+        });
+    }
+
+    private void looked(RangeResponse response) {
+        ResponseHeader header = response.getHeader();
+        if (response.getKvsCount() == 0) {
+            RangeRequest all = Keys.contenders(name).build();
+            WatchCreateRequest.Builder request =
+                    WatchCreateRequest.newBuilder().setKey(all.getKey()).setRangeEnd(all.getRangeEnd());
+            watch(request.setStartRevision(header.getRevision()).build(), this::awaited);
+        } else {
+            sendAndFollow(header, response.getKvs(0));
+        }
+    }
+
+    /**
+     * Deletions are ignored: they belong to candidates that left before there was a leader. The first put elects the
+     * leader.
+     */
+    private void awaited(WatchResponse response) {
+        for (Event event : response.getEventsList()) {
+            if (event.getType() == Event.EventType.PUT) {
+                endWatch();
+                KeyValue leader = event.getKv();
+                sendAndFollow(
+                        response.getHeader().toBuilder()
+                                .setRevision(leader.getModRevision())
+                                .build(),
+                        leader);
+                return;
+            }
+        }
+        wantNext();
+    }
+
+    private void sendAndFollow(ResponseHeader header, KeyValue leader) {
+        queue(header, leader);
+        WatchCreateRequest request = WatchCreateRequest.newBuilder()
+                .setKey(leader.getKey())
+                .setStartRevision(header.getRevision() + 1)
+                .build();
+        sendThen(() -> watch(request, this::followed));
+    }
+
+    private void followed(WatchResponse response) {
+        for (Event event : response.getEventsList()) {
+            if (event.getType() == Event.EventType.DELETE) {
+                endWatch();
+                sendThen(this::readLeader);
+                return;
+            }
+            queue(response.getHeader(), event.getKv());
+        }
+        sendThen(this::wantNext);
+    }
+
+    private interface Follower {
+        void onEvents(WatchResponse response);
+    }
+
+    private void watch(WatchCreateRequest request, Follower follower) {
+        watch = calls.watch(request, new MemberCalls.WatchListener() {
+            @Override
+            public void onResponse(WatchResponse response) {
+                if (ended) {
+                    return;
+                }
+                if (response.getCompactRevision() != 0) {
+                    endWatch();
+                    readLeader();
+                } else if (response.getCanceled()) {
+                    end(ErrorTranslation.ofWatch(response));
+                } else {
+                    follower.onEvents(response);
+                }
+            }
+
+            @Override
+            public void onClosed(Status status) {
+                end(status);
+            }
+        });
+        wantNext();
+    }
+
+    private void wantNext() {
+        if (watch != null) {
+            watch.next();
+        }
+    }
+
+    private void queue(ResponseHeader header, KeyValue leader) {
+        unsent.add(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
+    }
+
+    private void sendThen(Runnable task) {
+        next = task;
+        drain();
+    }
+
+    private void drain() {
+        while (!unsent.isEmpty() && output.isReady()) {
+            output.send(unsent.remove());
+        }
+        Runnable task = next;
+        if (unsent.isEmpty() && task != null) {
+            next = null;
+            task.run();
+        }
+    }
+
+    private void end(Status reason) {
+        if (!ended) {
+            cancel();
+            // Only the error that the member stops is reported. For all other errors etcd ends the stream normally.
+            boolean stopped = EtcdError.STOPPED.message().equals(reason.getDescription());
+            output.end(stopped ? reason : Status.OK);
+        }
+    }
+
+    private void endWatch() {
+        if (watch != null) {
+            watch.cancel();
+            watch = null;
+        }
+    }
+}

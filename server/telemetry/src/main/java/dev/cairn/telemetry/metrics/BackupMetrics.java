@@ -1,0 +1,49 @@
+package dev.cairn.telemetry.metrics;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Metrics of scheduled backups. They only exist if backups are scheduled. Thread-safe. */
+public final class BackupMetrics {
+    private static final double MILLIS_PER_SECOND = 1000;
+
+    public final Gauge lastSuccessSeconds;
+    /** Exported in seconds. */
+    public final AtomicLong lastDurationMillis = new AtomicLong();
+
+    public final Gauge lastBytes;
+    public final Gauge lastRevision;
+    public final Counter taken;
+    public final Counter fullFailures;
+    public final Counter archiveFailures;
+    public final Gauge fullFailing;
+    public final Gauge archiveFailing;
+    public final Gauge archiveRevision;
+    public final Gauge archiveLag;
+    public final Counter archiveBytes;
+    public final Counter archiveGaps;
+
+    BackupMetrics(Registry registry) {
+        lastSuccessSeconds = registry.gauge(
+                "cairn_backup_last_success_timestamp_seconds", "Time of the newest full backup in the directory.");
+        registry.gauge(
+                        "cairn_backup_last_duration_seconds",
+                        "Duration of the last full backup, including verification.")
+                .setSupplier(() -> lastDurationMillis.get() / MILLIS_PER_SECOND);
+        lastBytes = registry.gauge("cairn_backup_last_bytes", "Size of the last full backup.");
+        lastRevision = registry.gauge("cairn_backup_last_revision", "Newest revision in the last full backup.");
+        taken = registry.counter("cairn_backup_taken_total", "Full backups written and verified.");
+        Family<Counter> failures = registry.counters(
+                "cairn_backup_failures_total", "Failed attempts to write a full backup or the archive.", "kind");
+        fullFailures = failures.with("full");
+        archiveFailures = failures.with("archive");
+        Family<Gauge> failing =
+                registry.gauges("cairn_backup_failing", "1 from a failure until the next success.", "kind");
+        fullFailing = failing.with("full");
+        archiveFailing = failing.with("archive");
+        archiveRevision = registry.gauge("cairn_backup_archive_revision", "Newest archived revision.");
+        archiveLag = registry.gauge("cairn_backup_archive_lag_revisions", "Revisions not archived yet.");
+        archiveBytes = registry.counter("cairn_backup_archive_bytes_total", "Bytes written to the archive.");
+        archiveGaps = registry.counter(
+                "cairn_backup_archive_gaps_total", "Gaps in the archive, each closed by a new full backup.");
+    }
+}

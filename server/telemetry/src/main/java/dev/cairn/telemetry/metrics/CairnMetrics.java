@@ -1,0 +1,51 @@
+package dev.cairn.telemetry.metrics;
+
+/** Metrics that etcd does not have: LMDB, the audit, stalls, and the fill level of each bounded queue. Thread-safe. */
+public final class CairnMetrics {
+    public final Gauge lmdbPageSizeBytes;
+    public final Gauge lmdbPages;
+    public final Gauge lmdbPagesFree;
+    public final Gauge lmdbMapSizeBytes;
+    public final Gauge lmdbReaders;
+    public final Gauge lmdbReadersMax;
+    public final Gauge compressionSavedBytes;
+    public final Gauge auditSequence;
+    public final Counter auditDropped;
+    public final Gauge auditFailing;
+    public final Family<Gauge> queueEntries;
+    public final Family<Gauge> queueEntriesMax;
+    public final Family<Gauge> queueBytes;
+    public final Family<Gauge> queueBytesMax;
+
+    private final Family<Gauge> loopStalled;
+    private final Family<Counter> loopStalls;
+
+    CairnMetrics(Registry registry) {
+        loopStalled = registry.gauges("cairn_loop_stalled", "Whether a loop makes no progress.", "loop");
+        loopStalls = registry.counters("cairn_loop_stalls_total", "Times that a loop made no progress.", "loop");
+        lmdbPageSizeBytes = registry.gauge("cairn_lmdb_page_size_bytes", "Page size of the database.");
+        lmdbPages = registry.gauge("cairn_lmdb_pages", "Pages of the database file.");
+        lmdbPagesFree =
+                registry.gauge("cairn_lmdb_pages_free", "Free pages of the database file, reused by later commits.");
+        lmdbMapSizeBytes = registry.gauge("cairn_lmdb_map_size_bytes", "Maximum size of the database.");
+        lmdbReaders = registry.gauge("cairn_lmdb_readers", "Open read transactions.");
+        lmdbReadersMax = registry.gauge("cairn_lmdb_readers_max", "Maximum number of concurrent read transactions.");
+        compressionSavedBytes = registry.gauge(
+                "cairn_compression_saved_bytes", "Bytes by which compression shortens the stored values.");
+        auditSequence = registry.gauge("cairn_audit_sequence", "Number of the last line of the audit.");
+        auditDropped = registry.counter("cairn_audit_dropped_total", "Calls that the audit had no room for.");
+        auditFailing = registry.gauge("cairn_audit_failing", "Whether the audit cannot be written.");
+        queueEntries = registry.gauges("cairn_queue_entries", "Pending entries of a bounded queue.", "queue");
+        queueEntriesMax = registry.gauges(
+                "cairn_queue_entries_max", "Maximum number of pending entries of a bounded queue.", "queue");
+        queueBytes = registry.gauges("cairn_queue_bytes", "Pending bytes of a bounded queue.", "queue");
+        queueBytesMax = registry.gauges(
+                "cairn_queue_bytes_max", "Maximum number of pending bytes of a bounded queue.", "queue");
+    }
+
+    /** Records that the stall of a loop has begun or ended. */
+    public void loopStalled(String loop, boolean stalled) {
+        loopStalled.with(loop).set(stalled ? 1 : 0);
+        loopStalls.with(loop).add(stalled ? 1 : 0);
+    }
+}

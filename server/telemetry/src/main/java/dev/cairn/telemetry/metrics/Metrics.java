@@ -1,0 +1,125 @@
+package dev.cairn.telemetry.metrics;
+
+import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All metrics of a member. Created once by main and passed to the components that count. There is no global instance,
+ * so several members can run in one process. Thread-safe.
+ */
+public final class Metrics {
+    public final ServerMetrics server;
+    public final MvccMetrics mvcc;
+    public final DiskMetrics disk;
+    public final NetworkMetrics network;
+    public final CairnMetrics cairn;
+    public final ProxyMetrics proxy;
+    public final PrefixMetrics prefixes;
+
+    private final Registry registry;
+
+    private final Gauge scrapesInFlight;
+    private final Counter scrapesServed;
+    private volatile @Nullable GrpcMetrics calls;
+    private volatile @Nullable BackupMetrics backups;
+
+    /** Held while the series are added that only scrapes need. */
+    private final Object loading = new Object();
+
+    private volatile boolean loaded;
+
+    public Metrics() {
+        this(series -> {});
+    }
+
+    /** @param observer receives each series once, on the thread that creates it; must not block */
+    public Metrics(Consumer<SeriesView> observer) {
+        registry = new Registry(observer);
+        server = new ServerMetrics(registry);
+        mvcc = new MvccMetrics(registry);
+        disk = new DiskMetrics(registry);
+        network = new NetworkMetrics(registry);
+        cairn = new CairnMetrics(registry);
+        proxy = new ProxyMetrics(registry);
+        prefixes = new PrefixMetrics(registry);
+
+        scrapesInFlight = registry.gauge("promhttp_metric_handler_requests_in_flight", "Scrapes in flight.");
+        Family<Counter> scrapes =
+                registry.counters("promhttp_metric_handler_requests_total", "Scrapes by status.", "code");
+        scrapesServed = scrapes.with("200");
+        // These series exist from the start, as in etcd.
+        scrapes.with("500");
+        scrapes.with("503");
+    }
+
+    /**
+     * Registers the metrics of the services. Must be called once, before the port serves.
+     *
+     * @param extensive adds the latencies of calls
+     */
+    public GrpcMetrics grpc(List<ServerServiceDefinition> services, boolean extensive) {
+        GrpcMetrics created = new GrpcMetrics(registry, network, services, extensive);
+        calls = created;
+        return created;
+    }
+
+    /**
+     * Registers the metrics of scheduled backups. Must be called once, before the port serves, and only if backups are
+     * scheduled.
+     */
+    public BackupMetrics backups() {
+        BackupMetrics created = new BackupMetrics(registry);
+        backups = created;
+        return created;
+    }
+
+    /** Null unless {@link #backups()} was called. */
+    public @Nullable BackupMetrics scheduledBackups() {
+        return backups;
+    }
+
+    /** Lists all metrics: name, type, labels and bucket bounds of each, separated by tabs. */
+    List<String> declared() {
+        load();
+        return registry.declared();
+    }
+
+    /** As {@link #render}, without blocking: the first scrape loads Micrometer, and does so on the executor. */
+    public CompletionStage<String> scrape(Executor loader) {
+        return loaded
+                ? CompletableFuture.completedFuture(render())
+                : CompletableFuture.supplyAsync(this::render, loader);
+    }
+
+    private void load() {
+        synchronized (loading) {
+            if (loaded) {
+                return;
+            }
+            JvmMetrics.addTo(registry);
+            ProcessMetrics.addTo(registry);
+            GrpcMetrics grpc = calls;
+            if (grpc != null) {
+                grpc.addUnusedSeries();
+            }
+            loaded = true;
+        }
+    }
+
+    /** Returns all series with their current values in Prometheus' text format. The call itself is counted too. */
+    public String render() {
+        load();
+        scrapesInFlight.increment();
+        try {
+            return registry.render();
+        } finally {
+            scrapesInFlight.decrement();
+            scrapesServed.increment();
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package dev.cairn.telemetry.systemd;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Notifies the service manager that the process is ready, if it requests this, as units with {@code Type=notify} do.
+ * Stateless.
+ */
+public final class ServiceManager {
+    private static final byte[] READY = "READY=1".getBytes(StandardCharsets.US_ASCII);
+
+    private ServiceManager() {}
+
+    /** Notifies the service manager that the environment names. The result is only logged. */
+    public static void announceReady(Logger log) {
+        log.atInfo().log("notifying init daemon");
+        String failure = sendReady(System.getenv());
+        if (failure == null) {
+            log.atInfo().log("successfully notified init daemon");
+        } else {
+            log.atError()
+                    .setMessage("failed to notify systemd for readiness")
+                    .addKeyValue("error", failure)
+                    .log();
+        }
+    }
+
+    /** Returns null if the notification was sent or not requested, otherwise the reason of the failure. */
+    static @Nullable String sendReady(Map<String, String> environment) {
+        String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
+        if (socket.isEmpty()) {
+            return null;
+        }
+        try (UnixDatagrams datagrams = new UnixDatagrams(socket)) {
+            datagrams.send(READY);
+            return null;
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,256 @@
+package dev.cairn.transport.gateway;
+
+import com.google.protobuf.Message;
+import dev.cairn.json.JsonValues;
+import dev.cairn.transport.http.HttpConnection;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.StreamingBody;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts HTTP requests below {@code /v3/} to calls, and their responses back. Thread-safe; requests are handled on
+ * the event loops of their connections, where the responses complete too.
+ *
+ * <p>Calls with a single request read the first JSON value of the body; an empty body is an empty message. Calls with a
+ * stream of requests read one value after the other; a malformed value ends the client's side of the call, like the end
+ * of the body. Streamed responses are sent as lines, and the headers with the first line. An upgrade request turns any
+ * call into a web socket.
+ */
+public final class Gateway implements HttpHandler {
+    /** The gateway handles all paths below this prefix. */
+    public static final String PREFIX = "/v3/";
+
+    /** An older prefix for the same calls. */
+    public static final String OLD_PREFIX = "/v3beta/";
+
+    private static final String FORM = "application/x-www-form-urlencoded";
+
+    private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+    private final ServerStreamTracer.Factory tracers;
+    private final int messageBytesMax;
+    private final boolean console;
+    private final MessageReader reader = new MessageReader();
+
+    /**
+     * @param services the services of the client port, including their interceptors
+     * @param tracers creates a tracer for every call
+     * @param messageBytesMax maximum length of a request in its binary form
+     */
+    public Gateway(List<ServerServiceDefinition> services, ServerStreamTracer.Factory tracers, int messageBytesMax) {
+        this(services, tracers, messageBytesMax, false);
+    }
+
+    /** @param console see {@link HttpOrigin} */
+    public Gateway(
+            List<ServerServiceDefinition> services,
+            ServerStreamTracer.Factory tracers,
+            int messageBytesMax,
+            boolean console) {
+        this.console = console;
+        this.tracers = tracers;
+        this.messageBytesMax = messageBytesMax;
+        for (ServerServiceDefinition service : services) {
+            for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
+                methods.put(method.getMethodDescriptor().getFullMethodName(), method);
+            }
+        }
+        for (MethodDescriptor<?, ?> method : Routes.all().values()) {
+            if (!methods.containsKey(method.getFullMethodName())) {
+                throw new IllegalStateException("missing service for method " + method.getFullMethodName());
+            }
+        }
+    }
+
+    @Override
+    public CompletionStage<HttpResponse> handle(HttpRequest request) {
+        if (WebSocketUpgrade.isWanted(request)) {
+            HttpResponse refused = WebSocketUpgrade.refusal(request);
+            return CompletableFuture.completedFuture(refused != null ? refused : upgraded(request));
+        }
+        String override = request.header("x-http-method-override");
+        boolean form = request.method().equals("POST") && FORM.equals(request.header("content-type"));
+        String method =
+                form && override != null && !override.isEmpty() ? override.toUpperCase(Locale.ROOT) : request.method();
+        MethodDescriptor<?, ?> called = Routes.find(request.path());
+        Status refusal = refusal(called, method);
+        if (called == null || refusal != null) {
+            return CompletableFuture.completedFuture(
+                    HttpResponses.error(refusal == null ? HttpResponses.NOT_FOUND : refusal));
+        }
+        CallHeaders headers;
+        try {
+            headers = CallHeaders.of(request.headers());
+        } catch (JsonFormatException e) {
+            return CompletableFuture.completedFuture(HttpResponses.error(invalid(e)));
+        }
+        // If there is an override, etcd first reads the body as a form, so the call receives an empty body.
+        boolean read = form && override != null && !override.isEmpty();
+        return call(called, headers, read ? new byte[0] : request.body(), connection(request));
+    }
+
+    /**
+     * In a stream of requests, each message must take effect when it arrives: a lease may expire before the last one.
+     */
+    @Override
+    public boolean respondsEarly(HttpRequest head) {
+        MethodDescriptor<?, ?> called = Routes.find(head.path());
+        return called != null
+                && !called.getType().clientSendsOneMessage()
+                && head.method().equals("POST")
+                && !FORM.equals(head.header("content-type"))
+                && !WebSocketUpgrade.isWanted(head);
+    }
+
+    private static @Nullable Status refusal(@Nullable MethodDescriptor<?, ?> called, String method) {
+        if (called == null) {
+            return HttpResponses.NOT_FOUND;
+        }
+        return method.equals("POST") ? null : HttpResponses.METHOD_NOT_ALLOWED;
+    }
+
+    private static HttpConnection connection(HttpRequest request) {
+        HttpConnection connection = request.connection();
+        if (connection == null) {
+            throw new IllegalArgumentException("request has no connection");
+        }
+        return connection;
+    }
+
+    private <Q, R extends Message> CompletionStage<HttpResponse> call(
+            MethodDescriptor<Q, ?> called, CallHeaders headers, byte[] body, HttpConnection connection) {
+        MethodDescriptor<Q, R> method = typed(called);
+        StreamingBody arriving = method.getType().clientSendsOneMessage() ? null : connection.body();
+        JsonValues<JsonFormatException> values = arriving == null
+                ? JsonValues.of(body, JsonFormatException::new)
+                : JsonValues.arriving(JsonFormatException::new);
+        JsonRequests<Q> requests = new JsonRequests<>(values, reader, method);
+        if (method.getType().clientSendsOneMessage()) {
+            try {
+                requests.takeOnly();
+            } catch (JsonFormatException e) {
+                return CompletableFuture.completedFuture(HttpResponses.error(invalid(e)));
+            }
+        }
+        CompletableFuture<HttpResponse> response = new CompletableFuture<>();
+        if (method.getType().serverSendsOneMessage()) {
+            GatewayCall<Q, ?> call = open(
+                    method, headers, connection, requests, new HttpResponses.One(response, connection.eventLoop()));
+            call.start(headers);
+            readBody(arriving, requests, call);
+        } else {
+            HttpResponses.Lines lines = new HttpResponses.Lines(response, connection.eventLoop());
+            GatewayCall<Q, ?> call = open(method, headers, connection, requests, lines);
+            lines.whenWritable(call::onWritable);
+            call.start(headers);
+            readBody(arriving, requests, call);
+        }
+        return response;
+    }
+
+    private void readBody(@Nullable StreamingBody body, JsonRequests<?> requests, GatewayCall<?, ?> call) {
+        if (body == null) {
+            return;
+        }
+        int valueBytesMax = valueBytesMax();
+        RequestStream intake =
+                new RequestStream(requests, valueBytesMax, body::read, length -> call.refuse(length, valueBytesMax));
+        requests.whenTaken(intake::drain);
+        body.readBy(new StreamingBody.Reader() {
+            @Override
+            public void part(byte[] part) {
+                requests.add(part);
+                call.onRequests();
+                intake.drain();
+            }
+
+            @Override
+            public void end() {
+                requests.complete();
+                call.onRequests();
+            }
+        });
+    }
+
+    /** Maximum length of a request in JSON. */
+    private int valueBytesMax() {
+        return (int) Math.min(Integer.MAX_VALUE, 2L * messageBytesMax);
+    }
+
+    private HttpResponse upgraded(HttpRequest request) {
+        MethodDescriptor<?, ?> called = Routes.find(request.path());
+        if (called == null) {
+            return WebSocketUpgrade.accepted(
+                    request, new WebSocketSession.FinalMessage(MessageWriter.error(HttpResponses.NOT_FOUND)));
+        }
+        CallHeaders headers;
+        try {
+            headers = CallHeaders.of(WebSocketUpgrade.headers(request));
+        } catch (JsonFormatException e) {
+            return WebSocketUpgrade.accepted(
+                    request, new WebSocketSession.FinalMessage(MessageWriter.error(invalid(e))));
+        }
+        return WebSocketUpgrade.accepted(request, session(called, headers, connection(request)));
+    }
+
+    private <Q, R extends Message> WebSocketSession<Q> session(
+            MethodDescriptor<Q, ?> called, CallHeaders headers, HttpConnection connection) {
+        MethodDescriptor<Q, R> method = typed(called);
+        JsonRequests<Q> requests = new JsonRequests<>(JsonValues.arriving(JsonFormatException::new), reader, method);
+        return new WebSocketSession<>(connection.eventLoop(), requests, method.getType(), valueBytesMax(), session -> {
+            GatewayCall<Q, ?> call = open(method, headers, connection, requests, session);
+            call.start(headers);
+            return call;
+        });
+    }
+
+    private <Q, R extends Message> GatewayCall<Q, ?> open(
+            MethodDescriptor<Q, R> method,
+            CallHeaders headers,
+            HttpConnection connection,
+            GatewayCall.Requests<Q> requests,
+            GatewayCall.Output output) {
+        return open(definition(method), method, headers, connection, requests, output);
+    }
+
+    private <Q, S, R extends Message> GatewayCall<Q, S> open(
+            ServerMethodDefinition<Q, S> definition,
+            MethodDescriptor<Q, R> method,
+            CallHeaders headers,
+            HttpConnection connection,
+            GatewayCall.Requests<Q> requests,
+            GatewayCall.Output output) {
+        ServerStreamTracer tracer = tracers.newServerStreamTracer(method.getFullMethodName(), headers.metadata());
+        return new GatewayCall<>(definition, method, connection, tracer, requests, output, messageBytesMax, console);
+    }
+
+    @SuppressWarnings("unchecked") // The responses of etcd's generated methods are messages.
+    private static <Q, R extends Message> MethodDescriptor<Q, R> typed(MethodDescriptor<Q, ?> method) {
+        return (MethodDescriptor<Q, R>) method;
+    }
+
+    @SuppressWarnings("unchecked") // The name of a method determines its request type.
+    private <Q> ServerMethodDefinition<Q, ?> definition(MethodDescriptor<Q, ?> method) {
+        ServerMethodDefinition<?, ?> found = methods.get(method.getFullMethodName());
+        if (found == null) {
+            throw new IllegalStateException("unknown method " + method.getFullMethodName());
+        }
+        return (ServerMethodDefinition<Q, ?>) found;
+    }
+
+    private static Status invalid(JsonFormatException mistake) {
+        return Status.INVALID_ARGUMENT.withDescription(mistake.getMessage());
+    }
+}

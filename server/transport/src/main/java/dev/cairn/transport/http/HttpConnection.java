@@ -1,0 +1,31 @@
+package dev.cairn.transport.http;
+
+import java.net.SocketAddress;
+import java.util.concurrent.ScheduledExecutorService;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/** The connection of a request, as its handler sees it. Confined to the connection's event loop. */
+public interface HttpConnection {
+    /** Runs tasks for this connection, one after the other. */
+    ScheduledExecutorService eventLoop();
+
+    SocketAddress remoteAddress();
+
+    SocketAddress localAddress();
+
+    /** Null without TLS. */
+    @Nullable
+    SSLSession session();
+
+    /** The part of the request body that is still arriving; null if the request was received completely. */
+    default @Nullable StreamingBody body() {
+        return null;
+    }
+
+    /**
+     * Sets the task that runs on the event loop if the connection ends, or has to end, while the request is in
+     * progress. There is only one such task. It is dropped when the response has been sent completely.
+     */
+    void whenLost(Runnable task);
+}

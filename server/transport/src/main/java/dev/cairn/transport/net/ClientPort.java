@@ -1,0 +1,338 @@
+package dev.cairn.transport.net;
+
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.http2.GrpcSettings;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.tls.ClientTls;
+import dev.cairn.transport.tls.ServerTls;
+import io.grpc.Metadata;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The listeners of a member for its clients: the client URLs (gRPC, and HTTP unless it has URLs of its own), the HTTP
+ * URLs and the metrics URLs of the configuration.
+ *
+ * <p>States, in this order: bound (connections are accepted but not served, so that an address in use is found before
+ * anything is written to disk), serving, stopping (new connections are refused, calls in flight may finish), stopped.
+ * Confined to the main thread; the connections are handled on the {@link EventLoops}.
+ */
+public final class ClientPort {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientPort.class);
+
+    /** Allowance of a message above the request limit, for its envelope. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 512 << 10;
+
+    /** Protocol names in ALPN. */
+    private static final String HTTP1 = "http/1.1";
+
+    private static final String HTTP2 = "h2";
+
+    private static final int METADATA_BYTES_MAX = 1 << 20;
+
+    /** Whether gRPC uses grpc-java's transport instead of {@link dev.cairn.http2}. */
+    private static final boolean STOCK = "stock".equals(System.getProperty("cairn.net.grpc"));
+
+    /** A connection that has not sent enough bytes to detect its protocol by then is closed. */
+    private static final Duration FIRST_BYTES_LIMIT = Duration.ofMinutes(2);
+
+    /**
+     * Time limits after the grace period of {@link #stop}: for the last responses, and for connections to close after
+     * they were cut.
+     */
+    private static final Duration FINAL_RESPONSES_LIMIT = Duration.ofMillis(500);
+
+    private static final Duration FORCED_STOP_LIMIT = Duration.ofSeconds(2);
+
+    private final ServingGate gate = new ServingGate();
+    private final List<GrpcListener> servers = new ArrayList<>();
+    private final HttpListeners http;
+    private final List<Path> socketFiles = new ArrayList<>();
+    private final List<SocketAddress> addresses = new ArrayList<>();
+    private final List<EtcdUrl> urls = new ArrayList<>();
+    private final ServerConfig config;
+    private final EventLoops loops;
+    private final Duration firstBytesLimit;
+    private final @Nullable ServerTls tls;
+
+    private ClientPort(ServerConfig config, EventLoops loops, Duration firstBytesLimit, @Nullable ServerTls tls) {
+        this.tls = tls;
+        this.config = config;
+        this.loops = loops;
+        this.firstBytesLimit = firstBytesLimit;
+        this.http = new HttpListeners(gate, loops, firstBytesLimit, config.socketReusePort());
+    }
+
+    /**
+     * What the port serves.
+     *
+     * @param services the gRPC services
+     * @param interceptors applied to every call, the first one outermost
+     * @param tracer creates a tracer for every stream
+     * @param http HTTP pages for clients
+     * @param metrics HTTP pages for the metrics URLs
+     */
+    public record Content(
+            List<ServerServiceDefinition> services,
+            List<ServerInterceptor> interceptors,
+            ServerStreamTracer.Factory tracer,
+            HttpHandler http,
+            HttpHandler metrics) {
+        public Content {
+            services = List.copyOf(services);
+            interceptors = List.copyOf(interceptors);
+        }
+    }
+
+    /**
+     * Binds all addresses, or none.
+     *
+     * @param content called when the first call arrives, which is after {@link #serve}
+     * @throws IOException when an address cannot be bound or TLS cannot be set up; the message names the address or the
+     *     file
+     */
+    public static ClientPort bind(ServerConfig config, EventLoops loops, Supplier<Content> content) throws IOException {
+        return bind(config, loops, content, FIRST_BYTES_LIMIT);
+    }
+
+    static ClientPort bind(ServerConfig config, EventLoops loops, Supplier<Content> content, Duration firstBytesLimit)
+            throws IOException {
+        ClientPort port = new ClientPort(config, loops, firstBytesLimit, ClientTls.of(config));
+        try {
+            boolean httpApart = !config.listenClientHttpUrls().isEmpty();
+            for (List<EtcdUrl> urls : byAddress(config.listenClientUrls())) {
+                port.bindGrpc(
+                        urls,
+                        content,
+                        httpApart ? null : new LazyHandler(() -> content.get().http()));
+            }
+            for (EtcdUrl url : config.listenClientHttpUrls()) {
+                port.bindHttp(
+                        url,
+                        ConnectionLimit.Use.CLIENTS,
+                        new LazyHandler(() -> content.get().http()));
+            }
+            for (EtcdUrl url : config.listenMetricsUrls()) {
+                port.bindHttp(
+                        url,
+                        ConnectionLimit.Use.OPERATION,
+                        new LazyHandler(() -> content.get().metrics()));
+            }
+            return port;
+        } catch (IOException e) {
+            port.stop(Duration.ZERO);
+            throw e;
+        }
+    }
+
+    /**
+     * Groups the URLs by host and port. As in etcd, an address may be configured twice and is then served with and
+     * without TLS.
+     */
+    private static List<List<EtcdUrl>> byAddress(List<EtcdUrl> urls) {
+        Map<String, List<EtcdUrl>> byKey = new LinkedHashMap<>();
+        for (EtcdUrl url : urls) {
+            // Port 0 lets the system choose a port, a different one for each URL.
+            String key = url.port() == 0 ? url.text() + byKey.size() : url.host() + " " + url.port();
+            byKey.computeIfAbsent(key, each -> new ArrayList<>()).add(url);
+        }
+        return List.copyOf(byKey.values());
+    }
+
+    /** The bound addresses with their actual ports, in the order client, HTTP, metrics. */
+    public List<SocketAddress> addresses() {
+        return List.copyOf(addresses);
+    }
+
+    /** Starts to serve, including connections that were accepted before. */
+    public void serve() {
+        gate.open();
+        for (int i = 0; i < addresses.size(); i++) {
+            LOG.atInfo()
+                    .setMessage(
+                            urls.get(i).tls()
+                                    ? "serving client traffic securely"
+                                    : "serving client traffic insecurely; this is strongly discouraged!")
+                    .addKeyValue("traffic", "grpc+http")
+                    .addKeyValue("address", ListenAddress.text(addresses.get(i)))
+                    .log();
+        }
+    }
+
+    /**
+     * With TLS, HTTP/2 carries calls and pages on one connection. Without TLS it carries only calls, as in etcd, and
+     * pages are served over HTTP/1.
+     */
+    private void bindGrpc(List<EtcdUrl> urls, Supplier<Content> content, @Nullable HttpHandler http)
+            throws IOException {
+        EtcdUrl url = urls.get(0);
+        boolean secure = urls.stream().anyMatch(EtcdUrl::tls);
+        int messageBytesMax = messageBytesMax(config);
+        int bodyBytesMax = saturate(2L * messageBytesMax);
+        FirstBytesHandler.Protocol http1 =
+                http == null ? null : after -> Http1Handler.install(after, http, bodyBytesMax);
+        ProtocolDetection beginning =
+                new ProtocolDetection(gate, firstBytesLimit, http1, front(urls, protocols(http != null)));
+        GrpcSettings settings = new GrpcSettings(
+                messageBytesMax,
+                METADATA_BYTES_MAX,
+                saturate(config.maxConcurrentStreams()),
+                config.grpcKeepaliveInterval(),
+                config.grpcKeepaliveTimeout(),
+                config.grpcKeepaliveMinTime(),
+                firstBytesLimit);
+        ServedMethods methods = new ServedMethods(content);
+        ServerStreamTracer.Factory tracers = new ServerStreamTracer.Factory() {
+            @Override
+            public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+                return content.get().tracer().newServerStreamTracer(method, headers);
+            }
+        };
+        Map<ChannelOption<?>, Object> options = ListeningSocket.options(url, loops, config.socketReusePort());
+        GrpcListener listener = STOCK
+                ? GrpcJavaListener.bind(url, loops, beginning, settings, methods, tracers, options)
+                : NativeGrpcListener.bind(
+                        url,
+                        loops,
+                        beginning,
+                        settings,
+                        methods,
+                        tracers,
+                        options,
+                        http == null || !secure ? null : new Http2RequestHandler(http, bodyBytesMax));
+        servers.add(listener);
+        urls.forEach(each -> bound(each, listener.address()));
+    }
+
+    /** The ALPN protocols of a TLS listener, the preferred one first. */
+    private static List<String> protocols(boolean withHttp) {
+        if (!withHttp) {
+            return List.of(HTTP2);
+        }
+        // grpc-java's transport serves no pages over HTTP/2.
+        return STOCK ? List.of(HTTP1, HTTP2) : List.of(HTTP2, HTTP1);
+    }
+
+    /** Returns the function that adds TLS before a connection's first handler; null for a listener without TLS. */
+    private @Nullable UnaryOperator<ChannelHandler> front(List<EtcdUrl> urls, List<String> protocols) {
+        if (urls.stream().noneMatch(EtcdUrl::tls)) {
+            return null;
+        }
+        TlsEngines engines = new TlsEngines(Objects.requireNonNull(tls, "missing TLS settings"), protocols);
+        UnaryOperator<ChannelHandler> secure =
+                behind -> new TlsHandshakeGate(gate, engines, loops.handshakes(), behind);
+        return urls.stream().allMatch(EtcdUrl::tls)
+                ? secure
+                : behind -> new TlsDetector(gate, firstBytesLimit, secure, behind);
+    }
+
+    private void bindHttp(EtcdUrl url, ConnectionLimit.Use use, HttpHandler handler) throws IOException {
+        int bodyBytesMax = saturate(2L * messageBytesMax(config));
+        addresses.add(http.bind(url, use, handler, bodyBytesMax, front(List.of(url), List.of(HTTP1))));
+        urls.add(url);
+    }
+
+    /** Maximum length of a client's message. Its JSON form may be longer, by a third if it consists of bytes. */
+    public static int messageBytesMax(ServerConfig config) {
+        return saturate((long) config.maxRequestBytes() + MESSAGE_OVERHEAD_BYTES);
+    }
+
+    private void bound(EtcdUrl url, SocketAddress address) {
+        addresses.add(address);
+        urls.add(url);
+        if (url.unixSocket()) {
+            socketFiles.add(Path.of(url.host()));
+        }
+    }
+
+    /**
+     * Stops the port: refuses new connections, gives calls in flight time to finish, then closes the rest. Also allowed
+     * for a port that is bound but not serving.
+     */
+    public void stop(Duration grace) {
+        stop(grace, () -> {});
+    }
+
+    /**
+     * Stops the port.
+     *
+     * @param beforeCut runs if calls are still in flight after the grace period; the responses that it causes are still
+     *     sent
+     */
+    public void stop(Duration grace, Runnable beforeCut) {
+        http.stopListening();
+        for (GrpcListener server : servers) {
+            server.drain();
+        }
+        http.closeConnections(grace);
+        if (!await(grace)) {
+            beforeCut.run();
+            await(FINAL_RESPONSES_LIMIT);
+        }
+        cutConnections();
+    }
+
+    /** Stops the port at once. Calls in flight get no response. */
+    public void cut() {
+        http.stop(Duration.ZERO);
+        servers.forEach(GrpcListener::drain);
+        cutConnections();
+    }
+
+    private void cutConnections() {
+        for (GrpcListener server : servers) {
+            server.cut();
+        }
+        await(FORCED_STOP_LIMIT);
+        for (Path file : socketFiles) {
+            try {
+                Files.deleteIfExists(file);
+            } catch (IOException e) {
+                LOG.atWarn()
+                        .setMessage("failed to remove socket file")
+                        .addKeyValue("path", file)
+                        .setCause(e)
+                        .log();
+            }
+        }
+    }
+
+    /** Waits until all connections have ended. Returns false if the limit is reached first. */
+    private boolean await(Duration limit) {
+        long deadline = System.nanoTime() + limit.toNanos();
+        boolean none = true;
+        for (GrpcListener server : servers) {
+            try {
+                none &= server.awaitNone(Math.max(0, deadline - System.nanoTime()));
+            } catch (InterruptedException e) {
+                // Continue to stop without waiting.
+                Thread.currentThread().interrupt();
+                return false;
+            }
+        }
+        return none;
+    }
+
+    private static int saturate(long value) {
+        return (int) Math.min(Integer.MAX_VALUE, value);
+    }
+}

@@ -1,0 +1,177 @@
+package dev.cairn.transport.net;
+
+import dev.cairn.threads.ThreadOwner;
+import io.grpc.Attributes;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import io.grpc.netty.shaded.io.netty.channel.SingleThreadIoEventLoop;
+import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollDomainSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerDomainSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerDomainSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The event loops, which all ports share. There is one loop per two cores, because the main work of a request is done
+ * on other threads and each loop adds wakeups. Uses epoll where it is available. Thread-safe.
+ */
+public final class EventLoops implements AutoCloseable {
+    /** Call attribute: the event loop of the connection on which the call arrived. */
+    public static final Attributes.Key<Executor> OF_CONNECTION = Attributes.Key.create("dev.cairn.event-loop");
+
+    /** Maximum number of queued handshake tasks. Each is small, and its connection is not read meanwhile. */
+    private static final int HANDSHAKE_TASKS_MAX = 16_384;
+
+    /** Two threads, because a name server that does not answer blocks one. */
+    private static final int LOOKUP_THREADS = 2;
+
+    /** Maximum number of peer connections that wait for a name lookup. None of them is read meanwhile. */
+    private static final int LOOKUPS_MAX = 1024;
+
+    private final ThreadOwner threads;
+    private final EventLoopGroup group;
+    private final boolean epoll;
+    private final ExecutorService handshakes;
+    private final ExecutorService lookups;
+
+    private EventLoops(ThreadOwner threads, EventLoopGroup group, boolean epoll) {
+        this.threads = threads;
+        this.group = group;
+        this.epoll = epoll;
+        this.handshakes = threads.newPool("etcd-tls", 1, HANDSHAKE_TASKS_MAX);
+        this.lookups = threads.newPool("etcd-names", LOOKUP_THREADS, LOOKUPS_MAX);
+    }
+
+    /** The thread pools besides the event loops, by name. */
+    public Map<String, ExecutorService> pools() {
+        return Map.of("etcd-tls", handshakes, "etcd-names", lookups);
+    }
+
+    public static EventLoops open() {
+        boolean epoll = !Boolean.getBoolean("cairn.net.nio") && Epoll.isAvailable();
+        int loops = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        IoHandlerFactory selector = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+        ThreadOwner threads = new ThreadOwner();
+        return new EventLoops(threads, new MultiThreadIoEventLoopGroup(loops, factory(threads), selector), epoll);
+    }
+
+    /**
+     * One loop on the JDK's selector, for a member inside an application. It needs no native code. Unlike a group of
+     * loops, it ends without starting Netty's global thread, which is not a daemon.
+     */
+    public static EventLoops openPortable() {
+        ThreadOwner threads = new ThreadOwner();
+        EventLoopGroup loop = new SingleThreadIoEventLoop(null, factory(threads), NioIoHandler.newFactory()) {
+            @Override
+            protected void run() {
+                super.run();
+                // Netty leaves the channels open if the shutdown begins while the loop runs tasks.
+                ioHandler().prepareToDestroy();
+            }
+        };
+        return new EventLoops(threads, loop, false);
+    }
+
+    private static ThreadFactory factory(ThreadOwner threads) {
+        AtomicInteger next = new AtomicInteger();
+        return work -> threads.newThread(nameOf(next.getAndIncrement()), work);
+    }
+
+    private static String nameOf(int loop) {
+        return "etcd-io-" + loop;
+    }
+
+    /** The owner of these threads. A member on these loops creates its other threads there too. */
+    public ThreadOwner threads() {
+        return threads;
+    }
+
+    /** The event loops, for outgoing connections. */
+    public EventLoopGroup group() {
+        return group;
+    }
+
+    /** The event loops by the names of their threads. */
+    public Map<String, Executor> byName() {
+        Map<String, Executor> named = new LinkedHashMap<>();
+        group.forEach(loop -> named.put(nameOf(named.size()), loop));
+        return named;
+    }
+
+    /** Returns the event loop on which the caller runs, or any if it runs on none. Thread-safe. */
+    public Executor hereOrAny() {
+        for (EventExecutor loop : group) {
+            if (loop.inEventLoop()) {
+                return loop;
+            }
+        }
+        return group.next();
+    }
+
+    /**
+     * Returns an action that runs the given one less often: when event loops call it, it runs once after all sockets of
+     * the current poll have been read. So a thread that the action wakes is woken once per poll and not once per
+     * socket. Other threads run {@code elsewhere} instead, at once.
+     */
+    public Runnable oncePerPoll(Runnable action, Runnable elsewhere) {
+        return new OncePerPoll(group, action, elsewhere);
+    }
+
+    /** The channel class for outgoing TCP connections. */
+    public Class<? extends Channel> tcpClient() {
+        return epoll ? EpollSocketChannel.class : NioSocketChannel.class;
+    }
+
+    /** The channel class for outgoing connections to Unix domain sockets. */
+    public Class<? extends Channel> unixClient() {
+        return epoll ? EpollDomainSocketChannel.class : NioDomainSocketChannel.class;
+    }
+
+    /** Runs the computations of TLS handshakes. Rejects tasks when its queue is full. */
+    Executor handshakes() {
+        return handshakes;
+    }
+
+    /** Runs blocking name lookups. Rejects tasks when its queue is full. */
+    public Executor lookups() {
+        return lookups;
+    }
+
+    public boolean epoll() {
+        return epoll;
+    }
+
+    /** The channel class for TCP listeners. */
+    public Class<? extends ServerChannel> tcp() {
+        return epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+    }
+
+    Class<? extends ServerChannel> unix() {
+        return epoll ? EpollServerDomainSocketChannel.class : NioServerDomainSocketChannel.class;
+    }
+
+    /** Ends the threads. The ports must be stopped before. */
+    @Override
+    public void close() {
+        handshakes.shutdownNow();
+        lookups.shutdownNow();
+        group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,571 @@
+package dev.cairn.transport.net;
+
+import dev.cairn.transport.http.HttpConnection;
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.HttpStream;
+import dev.cairn.transport.http.StreamingBody;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpContent;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpHeadersFactory;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpResponse;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.FullHttpRequest;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.FullHttpResponse;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMessage;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMethod;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObjectAggregator;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpUtil;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.net.SocketAddress;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the HTTP/1 requests of one connection, one at a time. If a client sends more requests before it has its
+ * response (pipelining), the connection is not read meanwhile, and the few requests that were already decoded are
+ * queued in order. Confined to the connection's event loop.
+ *
+ * <p>A connection is closed if it is idle between requests for longer than the idle limit, or if sending a request
+ * takes longer than that. A request in progress has no limit here: its handler sets one. When the port stops, a
+ * response in progress is still sent, but a streamed one is cut, and its handler is notified.
+ *
+ * <p>Streamed responses are sent in chunks, and their sender is notified when the client does not keep up. After an
+ * upgrade to a web socket, the connection carries only that web socket.
+ */
+final class Http1Handler extends ChannelDuplexHandler {
+    /** Maximum number of queued requests, all of which came with one read. A client that sends more is disconnected. */
+    private static final int PIPELINED_MAX = 1024;
+
+    private static final int LINE_BYTES_MAX = 64 << 10;
+    private static final int HEADER_BYTES_MAX = 1 << 20;
+    private static final int CHUNK_BYTES_MAX = 8192;
+    private static final long IDLE_LIMIT_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    private final HttpHandler handler;
+    private final ArrayDeque<FullHttpRequest> waiting = new ArrayDeque<>();
+    private boolean inWork;
+    private boolean lastResponse;
+    private @Nullable ChannelPromise closing;
+    private @Nullable Future<?> idleTimer;
+
+    /** The sender of the streamed response in progress. */
+    private @Nullable HttpStream stream;
+
+    /** The request in progress, if its body is still arriving. */
+    private @Nullable StreamingRequest arriving;
+
+    private boolean webSocket;
+
+    /** Runs if the connection ends before the response is complete. */
+    private @Nullable Runnable lost;
+
+    private final int messageBytesMax;
+
+    private Http1Handler(HttpHandler handler, int messageBytesMax) {
+        this.handler = handler;
+        this.messageBytesMax = messageBytesMax;
+    }
+
+    /** Adds the codec and a handler of this class after the given context. */
+    static void install(ChannelHandlerContext after, HttpHandler handler, int bodyBytesMax) {
+        install(after, handler, bodyBytesMax, null);
+    }
+
+    /**
+     * @param inParts handles the requests that it knows before their bodies are complete, and passes on all others; may
+     *     be null
+     */
+    static void install(
+            ChannelHandlerContext after, HttpHandler handler, int bodyBytesMax, @Nullable ChannelHandler inParts) {
+        // Each handler is added directly after the given one, so the last one comes first.
+        String name = after.name();
+        after.pipeline().addAfter(name, null, new Http1Handler(handler, bodyBytesMax));
+        after.pipeline().addAfter(name, null, new HttpObjectAggregator(bodyBytesMax));
+        after.pipeline()
+                .addAfter(
+                        name,
+                        null,
+                        new StreamingRequestBodies(head -> handler.respondsEarly(
+                                HttpRequest.of(head.method().name(), head.uri(), headers(head), new byte[0]))));
+        if (inParts != null) {
+            after.pipeline().addAfter(name, null, inParts);
+        }
+        after.pipeline().addAfter(name, null, new HttpServerCodec(LINE_BYTES_MAX, HEADER_BYTES_MAX, CHUNK_BYTES_MAX));
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        restartIdleTimer(ctx);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) throws Exception {
+        stopIdleTimer();
+        while (!waiting.isEmpty()) {
+            waiting.poll().release();
+        }
+        notifyLost();
+        super.channelInactive(ctx);
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) throws Exception {
+        HttpStream held = stream;
+        if (held != null && ctx.channel().isWritable()) {
+            // Submitted as a task, because this event may have been caused by a write that is still running.
+            ctx.executor().execute(() -> {
+                if (stream == held) {
+                    held.onWritable();
+                }
+            });
+        }
+        super.channelWritabilityChanged(ctx);
+    }
+
+    private void notifyLost() {
+        Runnable task = lost;
+        lost = null;
+        stream = null;
+        if (task != null) {
+            task.run();
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        if (message instanceof WebSocketFrame frame) {
+            try {
+                received(ctx, frame);
+            } finally {
+                frame.release();
+            }
+            return;
+        }
+        if (!(message instanceof FullHttpRequest request)) {
+            ReferenceCountUtil.release(message);
+            return;
+        }
+        if (lastResponse) {
+            request.release();
+            return;
+        }
+        if (!inWork) {
+            work(ctx, request);
+            return;
+        }
+        ctx.channel().config().setAutoRead(false);
+        if (waiting.size() >= PIPELINED_MAX) {
+            request.release();
+            ctx.close();
+            return;
+        }
+        waiting.add(request);
+    }
+
+    private void work(ChannelHandlerContext ctx, FullHttpRequest request) {
+        inWork = true;
+        stopIdleTimer();
+        boolean keepAlive;
+        boolean head = request.method().equals(HttpMethod.HEAD);
+        HttpVersion version = request.protocolVersion();
+        HttpResponse refused = refusal(request);
+        arriving = request instanceof StreamingRequest open ? open : null;
+        if (arriving != null) {
+            ctx.channel().config().setAutoRead(true);
+        }
+        HttpRequest decoded;
+        try {
+            keepAlive = refused == null && HttpUtil.isKeepAlive(request);
+            decoded = HttpRequest.of(
+                    request.method().name(),
+                    request.uri(),
+                    headers(request),
+                    ByteBufUtil.getBytes(request.content()),
+                    ctx.pipeline().get(SslHandler.class) != null,
+                    new Connection(ctx, arriving));
+        } finally {
+            request.release();
+        }
+        if (refused != null) {
+            respond(ctx, refused, version, false, head);
+            return;
+        }
+        HttpExchanges.handle(handler, decoded, ctx.executor(), reply -> respond(ctx, reply, version, keepAlive, head));
+    }
+
+    private static @Nullable HttpResponse refusal(FullHttpRequest request) {
+        if (request.decoderResult().isFailure()) {
+            return HttpResponse.text(400, "400 Bad Request");
+        }
+        if (request.protocolVersion().equals(HttpVersion.HTTP_1_1)
+                && !request.headers().contains("host")) {
+            return HttpResponse.text(400, "400 Bad Request: missing required Host header");
+        }
+        return null;
+    }
+
+    private static Map<String, List<String>> headers(
+            io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest request) {
+        Map<String, List<String>> headers = new HashMap<>();
+        for (Map.Entry<String, String> header : request.headers()) {
+            headers.computeIfAbsent(header.getKey().toLowerCase(Locale.ROOT), name -> new ArrayList<>(1))
+                    .add(header.getValue());
+        }
+        return headers;
+    }
+
+    private void respond(
+            ChannelHandlerContext ctx, HttpResponse reply, HttpVersion version, boolean keepAlive, boolean head) {
+        if (reply.stream() != null) {
+            begin(ctx, reply, reply.stream(), version, keepAlive);
+            return;
+        }
+        inWork = false;
+        lost = null;
+        FullHttpResponse response = new DefaultFullHttpResponse(
+                version,
+                HttpResponseStatus.valueOf(reply.status()),
+                head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(reply.body()),
+                DefaultHttpHeadersFactory.headersFactory().withValidation(false),
+                DefaultHttpHeadersFactory.trailersFactory());
+        boolean close = !keepAlive || closing != null || reply.isLast();
+        addHeaders(response, reply);
+        response.headers().add("Content-Length", reply.body().length);
+        if (!reply.isLast()) {
+            addConnection(response, version, close);
+        }
+        sendLast(ctx, response, close);
+    }
+
+    private static void addHeaders(HttpMessage head, HttpResponse reply) {
+        for (Map.Entry<String, String> header : reply.headers().entrySet()) {
+            head.headers().add(header.getKey(), header.getValue());
+        }
+        head.headers().add("Date", HttpExchanges.date());
+    }
+
+    private static void addConnection(HttpMessage head, HttpVersion version, boolean close) {
+        if (close && version.equals(HttpVersion.HTTP_1_1)) {
+            head.headers().add("Connection", "close");
+        } else if (!close && version.equals(HttpVersion.HTTP_1_0)) {
+            head.headers().add("Connection", "keep-alive");
+        }
+    }
+
+    /** Sends a response, or its end, and continues with the next request. */
+    private void sendLast(ChannelHandlerContext ctx, HttpObject end, boolean close) {
+        StreamingRequest responded = arriving;
+        arriving = null;
+        if (responded != null) {
+            responded.giveUp();
+        }
+        if (close) {
+            lastResponse = true;
+            var written = ctx.writeAndFlush(end);
+            ChannelPromise promise = closing;
+            if (promise == null) {
+                written.addListener(ChannelFutureListener.CLOSE);
+            } else {
+                written.addListener(done -> ctx.close(promise));
+            }
+            return;
+        }
+        ctx.writeAndFlush(end);
+        FullHttpRequest next = waiting.poll();
+        if (next != null) {
+            work(ctx, next);
+            return;
+        }
+        restartIdleTimer(ctx);
+        ctx.channel().config().setAutoRead(true);
+    }
+
+    private void begin(
+            ChannelHandlerContext ctx, HttpResponse reply, HttpStream body, HttpVersion version, boolean keepAlive) {
+        if (closing != null || !ctx.channel().isActive()) {
+            notifyLost();
+            ChannelPromise promise = closing;
+            closing = null;
+            ctx.close(promise == null ? ctx.newPromise() : promise);
+            return;
+        }
+        stream = body;
+        if (reply.isWebSocket()) {
+            becomeWebSocket(ctx, reply);
+        } else {
+            boolean chunked = version.equals(HttpVersion.HTTP_1_1);
+            boolean close = !keepAlive || !chunked;
+            DefaultHttpResponse response = new DefaultHttpResponse(
+                    version,
+                    HttpResponseStatus.valueOf(reply.status()),
+                    DefaultHttpHeadersFactory.headersFactory().withValidation(false));
+            addHeaders(response, reply);
+            if (chunked) {
+                response.headers().add("Transfer-Encoding", "chunked");
+            }
+            addConnection(response, version, close);
+            ctx.writeAndFlush(response);
+            body.begin(new ChunkedBody(ctx, body, close));
+        }
+    }
+
+    private void becomeWebSocket(ChannelHandlerContext ctx, HttpResponse reply) {
+        if (!waiting.isEmpty()) {
+            // Data that arrived before the upgrade was answered has been decoded as requests.
+            ctx.close();
+            return;
+        }
+        DefaultHttpResponse response = new DefaultHttpResponse(
+                HttpVersion.HTTP_1_1,
+                HttpResponseStatus.SWITCHING_PROTOCOLS,
+                DefaultHttpHeadersFactory.headersFactory().withValidation(false));
+        reply.headers().forEach((name, value) -> response.headers().add(name, value));
+        ctx.writeAndFlush(response);
+        webSocket = true;
+        ctx.pipeline().remove(HttpObjectAggregator.class);
+        ctx.pipeline().addBefore(ctx.name(), null, new WebSocket13FrameEncoder(false));
+        ctx.pipeline().addBefore(ctx.name(), null, new WebSocket13FrameDecoder(true, false, messageBytesMax));
+        ctx.pipeline().addBefore(ctx.name(), null, new WebSocketFrameAggregator(messageBytesMax));
+        // Passes the bytes that the codec has not read to the web socket decoder.
+        ctx.pipeline().remove(HttpServerCodec.class);
+        HttpStream body = stream;
+        if (body != null) {
+            body.begin(new WebSocketBody(ctx));
+        }
+    }
+
+    private void received(ChannelHandlerContext ctx, WebSocketFrame frame) {
+        if (frame instanceof PingWebSocketFrame) {
+            ctx.writeAndFlush(new PongWebSocketFrame(frame.content().retain()));
+        } else if (frame instanceof CloseWebSocketFrame end) {
+            notifyLost();
+            int code = end.statusCode();
+            ctx.writeAndFlush(code < 0 ? new CloseWebSocketFrame() : new CloseWebSocketFrame(code, ""))
+                    .addListener(ChannelFutureListener.CLOSE);
+        } else if (frame instanceof TextWebSocketFrame || frame instanceof BinaryWebSocketFrame) {
+            HttpStream open = stream;
+            if (open != null) {
+                open.onMessage(ByteBufUtil.getBytes(frame.content()));
+            }
+        }
+    }
+
+    /**
+     * A body in chunks. For a client of HTTP/1.0, which does not know chunks, the end of the connection marks the end
+     * of the body.
+     */
+    private final class ChunkedBody implements HttpStream.Sink {
+        private final ChannelHandlerContext ctx;
+        private final HttpStream body;
+        private final boolean close;
+
+        ChunkedBody(ChannelHandlerContext ctx, HttpStream body, boolean close) {
+            this.ctx = ctx;
+            this.body = body;
+            this.close = close;
+        }
+
+        @Override
+        public boolean isWritable() {
+            return ctx.channel().isWritable();
+        }
+
+        @Override
+        public void write(byte[] part) {
+            if (stream == body && part.length > 0) {
+                ctx.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(part)));
+            }
+        }
+
+        @Override
+        public void write(byte[] part, boolean last) {
+            write(part);
+        }
+
+        @Override
+        public void abort() {
+            if (stream == body) {
+                ctx.channel().close();
+            }
+        }
+
+        @Override
+        public void end() {
+            if (stream == body) {
+                stream = null;
+                lost = null;
+                inWork = false;
+                sendLast(ctx, LastHttpContent.EMPTY_LAST_CONTENT, close || closing != null);
+            }
+        }
+
+        @Override
+        public void read(boolean more) {
+            // The request was received completely.
+        }
+    }
+
+    private final class WebSocketBody implements HttpStream.Sink {
+        private final ChannelHandlerContext ctx;
+
+        /** Whether the last part did not end its message. */
+        private boolean inMessage;
+
+        WebSocketBody(ChannelHandlerContext ctx) {
+            this.ctx = ctx;
+        }
+
+        @Override
+        public boolean isWritable() {
+            return ctx.channel().isWritable();
+        }
+
+        @Override
+        public void write(byte[] part) {
+            write(part, true);
+        }
+
+        @Override
+        public void write(byte[] part, boolean last) {
+            if (stream != null) {
+                ByteBuf content = Unpooled.wrappedBuffer(part);
+                ctx.writeAndFlush(
+                        inMessage
+                                ? new ContinuationWebSocketFrame(last, 0, content)
+                                : new TextWebSocketFrame(last, 0, content));
+                inMessage = !last;
+            }
+        }
+
+        @Override
+        public void abort() {
+            if (stream != null) {
+                ctx.channel().close();
+            }
+        }
+
+        @Override
+        public void end() {
+            if (stream != null) {
+                stream = null;
+                lost = null;
+                ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+            }
+        }
+
+        @Override
+        public void read(boolean more) {
+            ctx.channel().config().setAutoRead(more);
+        }
+    }
+
+    /** The connection, as the handler of a request sees it. */
+    private final class Connection implements HttpConnection {
+        private final ChannelHandlerContext ctx;
+        private final @Nullable StreamingBody body;
+
+        Connection(ChannelHandlerContext ctx, @Nullable StreamingBody body) {
+            this.ctx = ctx;
+            this.body = body;
+        }
+
+        @Override
+        public @Nullable StreamingBody body() {
+            return body;
+        }
+
+        @Override
+        public ScheduledExecutorService eventLoop() {
+            return ctx.executor();
+        }
+
+        @Override
+        public SocketAddress remoteAddress() {
+            return ctx.channel().remoteAddress();
+        }
+
+        @Override
+        public SocketAddress localAddress() {
+            return ctx.channel().localAddress();
+        }
+
+        @Override
+        public @Nullable SSLSession session() {
+            SslHandler tls = ctx.pipeline().get(SslHandler.class);
+            return tls == null ? null : tls.engine().getSession();
+        }
+
+        @Override
+        public void whenLost(Runnable task) {
+            lost = task;
+        }
+    }
+
+    /** Called when the port stops. A response in progress is sent first, unless it is streamed. */
+    @Override
+    public void close(ChannelHandlerContext ctx, ChannelPromise promise) throws Exception {
+        if (stream != null || webSocket) {
+            notifyLost();
+            super.close(ctx, promise);
+            return;
+        }
+        if (inWork && closing == null && ctx.channel().isActive()) {
+            closing = promise;
+            return;
+        }
+        super.close(ctx, promise);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        // A client that resets its connection is not worth a log line.
+        ctx.close();
+    }
+
+    private void restartIdleTimer(ChannelHandlerContext ctx) {
+        stopIdleTimer();
+        idleTimer = ctx.executor().schedule(() -> ctx.close(), IDLE_LIMIT_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void stopIdleTimer() {
+        Future<?> running = idleTimer;
+        idleTimer = null;
+        if (running != null) {
+            running.cancel(false);
+        }
+    }
+}

@@ -1,0 +1,24 @@
+package dev.cairn.transport.net;
+
+import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.HttpRequest;
+import dev.cairn.transport.http.HttpResponse;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Creates the pages when the first request arrives, which is when the port serves. Thread-safe.
+ *
+ * @param handler returns the same handler each time
+ */
+record LazyHandler(Supplier<HttpHandler> handler) implements HttpHandler {
+    @Override
+    public CompletionStage<HttpResponse> handle(HttpRequest request) {
+        return handler.get().handle(request);
+    }
+
+    @Override
+    public boolean respondsEarly(HttpRequest head) {
+        return handler.get().respondsEarly(head);
+    }
+}

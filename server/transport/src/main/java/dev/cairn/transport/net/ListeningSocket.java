@@ -1,0 +1,81 @@
+package dev.cairn.transport.net;
+
+import dev.cairn.config.EtcdUrl;
+import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioChannelOption;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.net.StandardSocketOptions;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Opens listening sockets for the URLs of the configuration. */
+final class ListeningSocket {
+    /** Maximum number of connections that wait to be accepted. */
+    static final int BACKLOG = 4096;
+
+    private ListeningSocket() {}
+
+    /**
+     * The options of a listening socket that follow from the flags. The runtime and Netty always set SO_REUSEADDR,
+     * except on Windows, where it has another meaning.
+     */
+    static Map<ChannelOption<?>, Object> options(EtcdUrl url, EventLoops loops, boolean reusePort) {
+        if (url.unixSocket() || !reusePort) {
+            return Map.of();
+        }
+        return Map.of(
+                loops.epoll()
+                        ? EpollChannelOption.SO_REUSEPORT
+                        : NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT),
+                true);
+    }
+
+    /**
+     * Binds the address.
+     *
+     * @param options additional options of the listening socket
+     * @param initialize adds the first handler to the pipeline of each connection, on its event loop
+     * @throws IOException when the address cannot be bound; the message has etcd's wording and names the address
+     */
+    static Channel open(
+            EtcdUrl url,
+            ConnectionLimit.Use use,
+            EventLoops loops,
+            Map<ChannelOption<?>, Object> options,
+            Consumer<Channel> initialize)
+            throws IOException {
+        SocketAddress address = ListenAddress.resolve(url, loops);
+        ServerBootstrap bootstrap = new ServerBootstrap()
+                .group(loops.group())
+                .channel(url.unixSocket() ? loops.unix() : loops.tcp())
+                .handler(ConnectionLimit.OF_PROCESS.handler(use))
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        initialize.accept(channel);
+                    }
+                });
+        options.forEach((option, value) -> set(bootstrap, option, value));
+        if (!url.unixSocket()) {
+            bootstrap.option(ChannelOption.SO_BACKLOG, BACKLOG).childOption(ChannelOption.SO_KEEPALIVE, true);
+            TcpKeepAlive.times(loops.epoll()).forEach(bootstrap::childOption);
+        }
+        ChannelFuture bound = bootstrap.bind(address).awaitUninterruptibly();
+        Throwable failure = bound.cause();
+        if (failure != null) {
+            throw ListenAddress.bindError(url, address, failure);
+        }
+        return bound.channel();
+    }
+
+    @SuppressWarnings("unchecked") // Each value in the map has the type of its option.
+    private static <T> void set(ServerBootstrap bootstrap, ChannelOption<T> option, Object value) {
+        bootstrap.option(option, (T) value);
+    }
+}

@@ -1,0 +1,33 @@
+package dev.cairn.transport.tls;
+
+import dev.cairn.crypto.SubjectName;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+/**
+ * The names of which a certificate must contain at least one. Used for the certificates of clients and of servers.
+ * Immutable.
+ *
+ * @param hostNames host names or addresses, compared with the subject alternative names; empty for any
+ * @param commonNames compared with the subject's common name; empty for any
+ */
+record AllowedNames(List<String> hostNames, List<String> commonNames) {
+    static final AllowedNames ANY = new AllowedNames(List.of(), List.of());
+
+    AllowedNames {
+        hostNames = List.copyOf(hostNames);
+        commonNames = List.copyOf(commonNames);
+    }
+
+    /** @throws CertificateException with etcd's text, which mentions clients on both sides */
+    void check(X509Certificate certificate) throws CertificateException {
+        // Always parse the subject: etcd rejects certificates whose subject it cannot read.
+        String commonName = SubjectName.commonName(certificate);
+        boolean host = hostNames.isEmpty() || hostNames.stream().anyMatch(name -> HostNames.match(certificate, name));
+        boolean common = commonNames.isEmpty() || commonNames.contains(commonName);
+        if (!host || !common) {
+            throw new CertificateException("client certificate authentication failed");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+package dev.cairn.transport.tls;
+
+import dev.cairn.config.DiscoverySettings;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+
+/** Evaluates the TLS options for the discovery service. Stateless. */
+public final class DiscoveryTls {
+    private DiscoveryTls() {}
+
+    /**
+     * Returns the TLS of connections to the service. If the first endpoint has a scheme, the scheme decides; otherwise
+     * TLS is used if any TLS option is set.
+     *
+     * @return null for connections without TLS
+     * @throws TlsException when the options contradict each other or a file cannot be used
+     */
+    public static @Nullable SslContext of(DiscoverySettings settings) throws TlsException {
+        // Always created, so that unusable files are reported.
+        UpstreamTls upstream = UpstreamTls.of(
+                new UpstreamTls.File("discovery-cert", settings.certFile()),
+                new UpstreamTls.File("discovery-key", settings.keyFile()),
+                new UpstreamTls.File("discovery-cacert", settings.caFile()),
+                !settings.insecureSkipVerify());
+        boolean configured = !settings.certFile().isEmpty()
+                || !settings.caFile().isEmpty()
+                || !settings.insecureTransport()
+                || settings.insecureSkipVerify();
+        String first = settings.endpoints().get(0);
+        boolean secured = first.startsWith("https://") || first.startsWith("unixs:");
+        boolean plain = first.startsWith("http://") || first.startsWith("unix:");
+        if (plain || (!secured && !configured)) {
+            return null;
+        }
+        return upstream.forRpc();
+    }
+}

@@ -1,0 +1,188 @@
+package dev.cairn.transport.tls;
+
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.ServerConfig;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Evaluates the TLS options for connections between members, on both sides: the peer listeners, and connections to
+ * other members. Thread-safe.
+ */
+public final class PeerTls {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
+
+    private final @Nullable ServerTls listeners;
+    private final DialTls dialling;
+    private final @Nullable DialLimits limits;
+
+    private PeerTls(@Nullable ServerTls listeners, DialTls dialling, @Nullable DialLimits limits) {
+        this.limits = limits;
+        this.listeners = listeners;
+        this.dialling = dialling;
+    }
+
+    /**
+     * Returns the TLS for connections between members. Creates the certificate for {@code --peer-auto-tls} if it does
+     * not exist.
+     *
+     * @throws TlsException when the options contradict each other or a file cannot be used
+     */
+    public static PeerTls of(ServerConfig config) throws TlsException {
+        CipherSuites.check(config.cipherSuites());
+        TlsSettings.Named certificate = TlsSettings.Named.of("peer-cert-file", config.peerCertFile());
+        TlsSettings.Named key = TlsSettings.Named.of("peer-key-file", config.peerKeyFile());
+        boolean given = certificate != null || key != null;
+        boolean automatic = config.peerAutoTls() && !given;
+        if (config.peerAutoTls() && given) {
+            LOG.warn("ignoring peer auto TLS since certs given");
+        }
+        checkUrls(config, given || automatic);
+        TlsSettings.Named trusted = TlsSettings.Named.of("peer-trusted-ca-file", config.peerTrustedCaFile());
+        if (automatic) {
+            // As in etcd, the options for authorities and names of certificates do not apply here, and no certificate
+            // is verified.
+            SelfSignedCertificate generated =
+                    new SelfSignedCertificate(config.dataDir().resolve("fixtures/peer"));
+            generated.makeIfMissing(hosts(config), config.selfSignedCertValidityYears());
+            TlsSettings settings = settings(
+                    config,
+                    new TlsSettings.Named("peer-auto-tls", generated.certificateFile()),
+                    new TlsSettings.Named("peer-auto-tls-key", generated.keyFile()),
+                    null,
+                    null,
+                    false,
+                    List.of(),
+                    List.of());
+            return new PeerTls(
+                    open(settings),
+                    new DialTls(settings.certificate(), settings.key(), null, false),
+                    DialLimits.of(config));
+        }
+        if (!given) {
+            // As in etcd, the options for versions and suites only apply if there is a certificate.
+            return new PeerTls(null, new DialTls(null, null, trusted, true), null);
+        }
+        if (certificate == null || key == null) {
+            throw new TlsException("KeyFile and CertFile must both be present[key: " + config.peerKeyFile() + ", cert: "
+                    + config.peerCertFile() + "]");
+        }
+        if (!config.peerCertAllowedCns().isEmpty()
+                && !config.peerCertAllowedHostnames().isEmpty()) {
+            throw new TlsException("AllowedCNs and AllowedHostnames are mutually exclusive (cns="
+                    + quoted(config.peerCertAllowedCns()) + ", hostnames=" + quoted(config.peerCertAllowedHostnames())
+                    + ")");
+        }
+        TlsSettings.Named clientCertificate =
+                TlsSettings.Named.of("peer-client-cert-file", config.peerClientCertFile());
+        TlsSettings.Named clientKey = TlsSettings.Named.of("peer-client-key-file", config.peerClientKeyFile());
+        if ((clientCertificate == null) != (clientKey == null)) {
+            throw new TlsException("ClientKeyFile and ClientCertFile must both be present or both absent: key: "
+                    + config.peerClientKeyFile() + ", cert: " + config.peerClientCertFile() + "]");
+        }
+        TlsSettings settings = settings(
+                config,
+                certificate,
+                key,
+                trusted,
+                TlsSettings.Named.of("peer-crl-file", config.peerCrlFile()),
+                config.peerClientCertAuth() || trusted != null,
+                config.peerCertAllowedHostnames(),
+                config.peerCertAllowedCns());
+        return new PeerTls(
+                open(settings),
+                new DialTls(
+                        clientCertificate == null ? certificate : clientCertificate,
+                        clientKey == null ? key : clientKey,
+                        trusted,
+                        true,
+                        new AllowedNames(config.peerCertAllowedHostnames(), config.peerCertAllowedCns()),
+                        false),
+                DialLimits.of(config));
+    }
+
+    /**
+     * From this call on, all other members must present certificates for this name when they are dialled, regardless of
+     * their hosts.
+     */
+    public void expectName(String name) {
+        dialling.expectName(name);
+    }
+
+    /** The TLS of the listeners; null if they have none. */
+    public @Nullable ServerTls listeners() {
+        return listeners;
+    }
+
+    /** Returns the context for connections to other members. May read files. */
+    public SslContext nettyContext() {
+        return dialling.forHttp(limits);
+    }
+
+    private static TlsSettings settings(
+            ServerConfig config,
+            TlsSettings.Named certificate,
+            TlsSettings.Named key,
+            TlsSettings.@Nullable Named trusted,
+            TlsSettings.@Nullable Named crl,
+            boolean clientCertificates,
+            List<String> hostNames,
+            List<String> commonNames) {
+        return new TlsSettings(
+                certificate,
+                key,
+                trusted,
+                crl,
+                clientCertificates,
+                hostNames,
+                commonNames,
+                config.cipherSuites(),
+                ClientTls.protocols(config));
+    }
+
+    private static ServerTls open(TlsSettings settings) throws TlsException {
+        ServerTls tls = new ServerTls(settings);
+        LOG.atInfo()
+                .setMessage("starting with peer TLS")
+                .addKeyValue("cert-file", settings.certificate().path())
+                .addKeyValue("client-cert-auth", settings.clientCertificates())
+                .log();
+        return tls;
+    }
+
+    private static void checkUrls(ServerConfig config, boolean present) throws TlsException {
+        for (EtcdUrl url : config.listenPeerUrls()) {
+            if (url.tls() && !present) {
+                throw new TlsException("KeyFile and CertFile must both be present[key: , cert: ]");
+            }
+            if (!url.tls() && !url.unixSocket() && present) {
+                LOG.atWarn()
+                        .setMessage("scheme is HTTP while key and cert files are present; ignoring key and cert files")
+                        .addKeyValue("peer-url", url.text())
+                        .log();
+            }
+            if (!url.tls() && !url.unixSocket() && config.peerClientCertAuth()) {
+                LOG.atWarn()
+                        .setMessage(
+                                "scheme is HTTP while --peer-client-cert-auth is enabled; ignoring client cert auth for this URL")
+                        .addKeyValue("peer-url", url.text())
+                        .log();
+            }
+        }
+    }
+
+    private static String quoted(List<String> names) {
+        return "[\"" + String.join("\" \"", names) + "\"]";
+    }
+
+    private static List<String> hosts(ServerConfig config) {
+        return config.listenPeerUrls().stream()
+                .filter(url -> !url.unixSocket() && !url.host().isEmpty())
+                .map(EtcdUrl::host)
+                .distinct()
+                .toList();
+    }
+}
