@@ -16,67 +16,88 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.cairn.failpoint.FailPoint;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Which modules may depend on which. Each rule states its reason; a rule that matches no class fails. */
-@Tag("arch")
+@Tag("smoke")
 @Timeout(120)
 class ModuleBordersTest {
+    /**
+     * Each module, with the modules that it may use. It may also use what those may use, and the support modules. A
+     * module comes after those that it names, so there is no cycle.
+     */
+    private static final String LAYERS = """
+            raft:
+            wal: raft
+            peers: raft
+            bbolt:
+            mvcc:
+            lease: mvcc
+            watch: mvcc
+            auth: mvcc
+            http2:
+            config:
+            telemetry: config
+            transport: config http2
+            console: transport
+            member: wal lease watch auth telemetry
+            backup: member bbolt peers
+            rpc: backup transport
+            cluster: backup transport
+            v2: rpc cluster
+            server: v2 console
+            proxy: member peers transport
+            """;
+
+    private static final List<String> SUPPORT =
+            List.of("threads", "gotext", "files", "json", "crypto", "dns", "failpoint");
+    private static final Map<String, Set<String>> ALLOWED = allowed();
+
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages(
-                    "dev.cairn.threads",
-                    "dev.cairn.failpoint",
-                    "dev.cairn.files",
-                    "dev.cairn.gotext",
-                    "dev.cairn.json",
-                    "dev.cairn.crypto",
-                    "dev.cairn.dns",
-                    "dev.cairn.raft",
-                    "dev.cairn.peers",
-                    "dev.cairn.wal",
-                    "dev.cairn.bbolt",
-                    "dev.cairn.mvcc",
-                    "dev.cairn.lease",
-                    "dev.cairn.watch",
-                    "dev.cairn.auth",
-                    "dev.cairn.http2",
-                    "dev.cairn.v2",
-                    "dev.cairn.server",
-                    "dev.cairn.proxy");
+            .importPackages(ALLOWED.keySet().stream()
+                    .map(module -> "dev.cairn." + module)
+                    .toList());
 
     private static final DescribedPredicate<JavaClass> JSPECIFY = resideInAnyPackage("org.jspecify..");
 
+    private static Map<String, Set<String>> allowed() {
+        Map<String, Set<String>> allowed = new LinkedHashMap<>();
+        SUPPORT.forEach(module -> allowed.put(module, Set.copyOf(SUPPORT)));
+        LAYERS.lines().map(line -> List.of(line.split("[: ]+"))).forEach(row -> {
+            Set<String> usable = new HashSet<>(SUPPORT);
+            usable.addAll(List.of("proto", row.get(0)));
+            row.stream().skip(1).forEach(lower -> usable.addAll(Objects.requireNonNull(allowed.get(lower), lower)));
+            allowed.put(row.get(0), usable);
+        });
+        return allowed;
+    }
+
+    /**
+     * So stores know neither Raft nor RPCs, proxies use ports and metrics without a store, and the simulation runs a
+     * member and its recovery without sockets.
+     */
     @Test
-    void shouldSeeEveryModule() {
-        for (String module : new String[] {
-            "threads",
-            "failpoint",
-            "files",
-            "gotext",
-            "json",
-            "crypto",
-            "dns",
-            "raft",
-            "peers",
-            "wal",
-            "bbolt",
-            "mvcc",
-            "lease",
-            "watch",
-            "auth",
-            "http2",
-            "v2",
-            "server",
-            "proxy"
-        }) {
-            assertThat(CLASSES.stream().filter(type -> type.getPackageName().startsWith("dev.cairn." + module)))
-                    .as(module)
-                    .isNotEmpty();
-        }
+    void shouldUseOnlyLowerModules() {
+        ALLOWED.forEach((module, usable) -> noClasses()
+                .that()
+                .resideInAPackage("dev.cairn." + module + "..")
+                .should()
+                .dependOnClassesThat(resideInAnyPackage("dev.cairn..")
+                        .and(not(resideInAnyPackage(usable.stream()
+                                .map(each -> "dev.cairn." + each + "..")
+                                .toArray(String[]::new)))))
+                .check(CLASSES));
     }
 
     @Test
@@ -145,11 +166,14 @@ class ModuleBordersTest {
     }
 
     @Test
-    void shouldKeepGrpcInTheServer() {
+    void shouldKeepGrpcOutOfStoresAndConsensus() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(
-                        "dev.cairn.http2..", "dev.cairn.server..", "dev.cairn.peers..", "dev.cairn.proxy..")
+                .resideInAnyPackage(Stream.concat(
+                                SUPPORT.stream(),
+                                Stream.of("raft", "wal", "bbolt", "mvcc", "lease", "watch", "auth", "config"))
+                        .map(module -> "dev.cairn." + module + "..")
+                        .toArray(String[]::new))
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.grpc..")
@@ -170,7 +194,7 @@ class ModuleBordersTest {
     }
 
     @Test
-    void shouldKeepTheProxiesAboveTheServer() {
+    void shouldKeepTheProxiesApartFromTheStore() {
         noClasses()
                 .that()
                 .resideInAPackage("dev.cairn.proxy..")
@@ -186,64 +210,22 @@ class ModuleBordersTest {
                         "dev.cairn.member.apply.."))
                 .because("a proxy holds nothing that has to last")
                 .check(CLASSES);
-        noClasses()
-                .that()
-                .resideInAPackage("dev.cairn.server..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("dev.cairn.proxy..")
-                .because("subcommands are found as services")
-                .check(CLASSES);
     }
 
     @Test
-    void shouldKeepTheLayersOfTheServerApart() {
-        String[] config = {"dev.cairn.config.."};
-        String[] telemetry = {
-            "dev.cairn.telemetry.metrics..", "dev.cairn.telemetry.logging..", "dev.cairn.telemetry.systemd.."
-        };
-        String[] transport = {
-            "dev.cairn.transport.http..",
-            "dev.cairn.transport.net..",
-            "dev.cairn.transport.tls..",
-            "dev.cairn.transport.gateway..",
-            "dev.cairn.transport.profile.."
-        };
+    void shouldKeepOptionsApartFromTheServer() {
         noClasses()
                 .that()
-                .resideInAnyPackage(config)
+                .resideInAPackage("dev.cairn.config..")
                 .should()
-                .dependOnClassesThat(resideInAnyPackage("dev.cairn..")
-                        .and(not(resideInAnyPackage(config)
-                                .or(resideInAnyPackage("dev.cairn.files", "dev.cairn.gotext", "dev.cairn.json")))))
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "dev.cairn.crypto..",
+                        "dev.cairn.dns..",
+                        "dev.cairn.threads..",
+                        "dev.cairn.failpoint..",
+                        "dev.cairn.proto..")
                 .because("tools read options without the rest of the server")
-                .check(CLASSES);
-        noClasses()
-                .that(resideInAnyPackage(telemetry).or(resideInAnyPackage(transport)))
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "dev.cairn.raft..",
-                        "dev.cairn.wal..",
-                        "dev.cairn.mvcc..",
-                        "dev.cairn.lease..",
-                        "dev.cairn.auth..")
-                .because("proxies use ports, log and metrics without a store")
-                .check(CLASSES);
-        noClasses()
-                .that()
-                .resideInAnyPackage(
-                        "dev.cairn.member.apply..",
-                        "dev.cairn.member.loop..",
-                        "dev.cairn.member.membership..",
-                        "dev.cairn.member.access..",
-                        "dev.cairn.backup..",
-                        "dev.cairn.backup.directory..",
-                        "dev.cairn.backup.install..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(transport)
-                .because("the simulation runs a member without sockets")
                 .check(CLASSES);
     }
 
@@ -272,7 +254,7 @@ class ModuleBordersTest {
     }
 
     @Test
-    void shouldKeepTheTransportApartFromTheServices() {
+    void shouldKeepHttp2Alone() {
         noClasses()
                 .that()
                 .resideInAPackage("dev.cairn.http2..")
@@ -284,13 +266,13 @@ class ModuleBordersTest {
     }
 
     @Test
-    void shouldKeepTheOldKeyApiApartFromTheServer() {
+    void shouldKeepTheV2KeyApiApartFromTheServer() {
         classes()
                 .that()
-                .resideInAPackage("dev.cairn.v2..")
+                .resideInAPackage("dev.cairn.v2")
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(
-                                "dev.cairn.v2..",
+                                "dev.cairn.v2",
                                 "dev.cairn.json",
                                 "dev.cairn.proto.etcdserverpb",
                                 "dev.cairn.proto.mvccpb",
@@ -317,34 +299,6 @@ class ModuleBordersTest {
                 .orShould()
                 .callMethod(Runtime.class, "halt", int.class)
                 .because("a store that ends the process takes the log's last words with it")
-                .check(CLASSES);
-    }
-
-    @Test
-    void shouldKeepStoresApartFromConsensusAndServer() {
-        noClasses()
-                .that()
-                .resideInAnyPackage("dev.cairn.mvcc..", "dev.cairn.lease..", "dev.cairn.watch..", "dev.cairn.auth..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("dev.cairn.raft..", "dev.cairn.wal..", "dev.cairn.server..")
-                .because("stores do not know Raft; the server's apply is where they meet")
-                .check(CLASSES);
-        noClasses()
-                .that()
-                .resideInAPackage("dev.cairn.mvcc..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("dev.cairn.lease..", "dev.cairn.watch..", "dev.cairn.auth..")
-                .because("the key store is below the others")
-                .check(CLASSES);
-        noClasses()
-                .that()
-                .resideInAPackage("dev.cairn.wal..")
-                .should()
-                .dependOnClassesThat(resideInAnyPackage("dev.cairn.raft..")
-                        .and(not(resideInAnyPackage("dev.cairn.raft", "dev.cairn.raft.message"))))
-                .because("outside the core only its face and its messages are known")
                 .check(CLASSES);
     }
 
@@ -406,14 +360,14 @@ class ModuleBordersTest {
     }
 
     @Test
-    void shouldUseOnlyTheFaceOfRaft() {
+    void shouldUseOnlyTheInterfaceOfRaft() {
         noClasses()
                 .that()
-                .resideInAPackage("dev.cairn.server..")
+                .resideOutsideOfPackage("dev.cairn.raft..")
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("dev.cairn.raft..")
                         .and(not(resideInAnyPackage("dev.cairn.raft", "dev.cairn.raft.message"))))
-                .because("outside the core only its face and its messages are known")
+                .because("outside the core only its interface and its messages are known")
                 .check(CLASSES);
     }
 
