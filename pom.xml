@@ -595,6 +595,25 @@
       </properties>
     </profile>
     <profile>
+      <!-- Keeps the test classes of an earlier build too. maven.test.skip would also skip the tests. -->
+      <id>compiled</id>
+      <activation>
+        <property>
+          <name>maven.main.skip</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <id>jdk24</id>
       <activation>
         <jdk>[24,)</jdk>
