@@ -25,6 +25,9 @@ class SimulationTest {
 
     private static final int FIXED = 20;
 
+    /** Seeds whose options have large values and a small backend quota, which few others reach. */
+    private static final long[] SMALL_QUOTAS = {71, 140};
+
     @Test
     void shouldKeepAllPromisesUnderFaults() {
         Long given = Long.getLong("cairn.seed");
@@ -37,6 +40,9 @@ class SimulationTest {
         }
         List<Simulation.Outcome> outcomes = new ArrayList<>();
         for (long seed = 1; seed <= FIXED; seed++) {
+            outcomes.add(run(seed));
+        }
+        for (long seed : SMALL_QUOTAS) {
             outcomes.add(run(seed));
         }
         // A simulation without events finds no bugs.
