@@ -2,9 +2,9 @@
  * Simulates complete clusters in one thread, determined by one seed: the real Raft core, loops, log and stores run on a
  * simulated clock, network and disk, with clients whose histories are checked.
  *
- * <p>Read first: {@link dev.cairn.simulation.Simulation} (one run), {@link dev.cairn.simulation.SimMember} (the server's own core of
- * a member, and its simulated environment), {@link dev.cairn.simulation.SimScheduler} (time and random numbers),
- * {@link dev.cairn.simulation.PlantedBug} (the bugs that it must find).
+ * <p>Read first: {@link dev.cairn.simulation.Simulation} (one run), {@link dev.cairn.simulation.SimMember} (the
+ * server's own core of a member, and its simulated environment), {@link dev.cairn.simulation.SimScheduler} (time and
+ * random numbers), {@link dev.cairn.simulation.PlantedBug} (the bugs that it must find).
  *
  * <p>Confined to the thread of the test. Nothing here may read a clock, use another source of randomness or start a
  * thread: two runs with the same seed must be identical, event by event.

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member without sockets and threads: its parts, and the Raft loop that connects them. Nothing is started here. The
- * creator must run {@link #raftLoop}, {@link Replication#log} and {@link StateMachine#apply}, together or each on its own
- * thread, {@link #flushing} on another thread, {@link #duties} on the housekeeping thread, and {@link #stallHandOver} on
- * a thread that never blocks.
+ * creator must run {@link #raftLoop}, {@link Replication#log} and {@link StateMachine#apply}, together or each on its
+ * own thread, {@link #flushing} on another thread, {@link #duties} on the housekeeping thread, and
+ * {@link #stallHandOver} on a thread that never blocks.
  *
  * <p>Created by one thread; the parts document their own threading rules. It does not own the {@link RecoveredState}.
  */

@@ -24,8 +24,8 @@ import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What committed entries change: the store, its alarms and its watchers, with the loop that applies them. The parts that
- * it returns are thread-safe unless they say otherwise.
+ * What committed entries change: the store, its alarms and its watchers, with the loop that applies them. The parts
+ * that it returns are thread-safe unless they say otherwise.
  */
 public final class StateMachine {
     private final MvccStore store;

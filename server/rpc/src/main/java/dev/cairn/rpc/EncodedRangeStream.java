@@ -14,8 +14,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes a {@link EncodedRange} while the transport reads it, at once or in pieces. So a long response that waits for a
- * slow client uses only the memory of its key-values, without a copy, and a very long one only that of the next
+ * Encodes a {@link EncodedRange} while the transport reads it, at once or in pieces. So a long response that waits for
+ * a slow client uses only the memory of its key-values, without a copy, and a very long one only that of the next
  * key-values. Confined to one thread at a time.
  *
  * <p>The key-values are already encoded. On the wire an embedded message consists of tag, length and its bytes, so only

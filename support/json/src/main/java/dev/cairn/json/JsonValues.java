@@ -81,8 +81,8 @@ public final class JsonValues<E extends Exception> {
     }
 
     /**
-     * Returns the only value in a complete array of bytes. The messages for a text that is cut off or too long are those
-     * of Go's {@code json.Unmarshal}; {@link #next()} has those of {@code json.Decoder}.
+     * Returns the only value in a complete array of bytes. The messages for a text that is cut off or too long are
+     * those of Go's {@code json.Unmarshal}; {@link #next()} has those of {@code json.Decoder}.
      */
     public static <E extends Exception> byte[] only(byte[] bytes, Function<String, E> errors) throws E {
         // Like Go, end the text with a space: it completes a number, and is an unexpected character in a keyword.

@@ -8,9 +8,9 @@ import org.slf4j.spi.LoggingEventBuilder;
 /**
  * Keeps the history of the last {@code period}, on etcd's schedule. Confined to the thread that runs the duty.
  *
- * <p><b>Samples.</b> The store's revision is recorded ten times per interval. The interval is the period, but at most an
- * hour. As many samples are kept as cover one period. Members that are not the leader also take samples, because they
- * may become the leader at any time.
+ * <p><b>Samples.</b> The store's revision is recorded ten times per interval. The interval is the period, but at most
+ * an hour. As many samples are kept as cover one period. Members that are not the leader also take samples, because
+ * they may become the leader at any time.
  *
  * <p><b>Compactions.</b> After the first whole period, and then once per interval, the oldest sample is the target. A
  * failed compaction is repeated with the next sample.

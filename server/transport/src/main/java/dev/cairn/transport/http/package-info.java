@@ -2,8 +2,9 @@
  * The HTTP pages of the client port: version, health, liveness and readiness, metrics, variables.
  *
  * <p>Read first: {@link dev.cairn.transport.http.Router} (paths, CORS, host check),
- * {@link dev.cairn.transport.http.HealthHandlers} (the checks and their texts), {@link dev.cairn.transport.http.HealthSource}
- * (the server state that they need), {@link dev.cairn.transport.http.HttpStream} (streamed responses and web sockets).
+ * {@link dev.cairn.transport.http.HealthHandlers} (the checks and their texts),
+ * {@link dev.cairn.transport.http.HealthSource} (the server state that they need),
+ * {@link dev.cairn.transport.http.HttpStream} (streamed responses and web sockets).
  *
  * <p>Threading: handlers run on event loops and must not block; if they have to wait, they complete the response later.
  * The package depends neither on sockets nor on the server: {@link dev.cairn.transport.http.HttpHandler} handles the
