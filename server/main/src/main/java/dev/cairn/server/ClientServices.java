@@ -5,6 +5,8 @@ import dev.cairn.cluster.peer.MemberPromotion;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
+import dev.cairn.member.Replication;
+import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.membership.LeadershipTransfer;
@@ -59,14 +61,15 @@ final class ClientServices {
             FairReads readers,
             Executor fullScans,
             ExecutorService backups) {
+        Replication replication = core.replication();
+        StateMachine stateMachine = core.stateMachine();
         access = core.accessControl().access();
-        Proposer proposer =
-                TracedProposer.of(tracing, new CallerProposer(core.replication().internalProposer(), access));
+        Proposer proposer = TracedProposer.of(tracing, new CallerProposer(replication.internalProposer(), access));
         reconfiguration = new Reconfiguration(
-                core.replication().cluster(),
-                core.replication().control(),
+                replication.cluster(),
+                replication.control(),
                 config.strictReconfigCheck(),
-                core.replication().peers(),
+                replication.peers(),
                 Clock.systemUTC(),
                 meter);
         StoreServices store = StoreServices.of(config, core, peers, metrics, readers, access, proposer);
@@ -74,12 +77,12 @@ final class ClientServices {
         ServerServiceDefinition watch = guarded(store.watch());
         ServerServiceDefinition lease = guarded(store.lease());
         LocalCalls.Services local = new LocalCalls.Services(List.of(kv, watch, lease), renewals);
-        leaderWatch = new LeaderWatch(core.replication().status());
+        leaderWatch = new LeaderWatch(replication.status());
         interceptors = List.of(
                 new Caller.Interceptor(),
-                new ClientMetadata(core.replication().status(), leaderWatch, metrics.server.clientRequestsTotal),
+                new ClientMetadata(replication.status(), leaderWatch, metrics.server.clientRequestsTotal),
                 new CallMeter(metrics.server, config.warningUnaryRequestDuration(), config.warningApplyDuration()),
-                new LearnerInterceptor(core.replication().status()),
+                new LearnerInterceptor(replication.status()),
                 new AuditInterceptor(administration.audit, access));
         all = List.of(
                 intercepted(kv),
@@ -90,35 +93,28 @@ final class ClientServices {
                 intercepted(new LockService(local::ofCurrentCaller).bindService()),
                 intercepted(new ElectionService(local::ofCurrentCaller).bindService()),
                 intercepted(guarded(new ClusterService(
-                                core.replication().cluster(),
+                                replication.cluster(),
                                 reconfiguration,
-                                peers.promotion(core.replication()),
-                                core.replication().reads(),
-                                core.stateMachine().headers())
+                                peers.promotion(replication),
+                                replication.reads(),
+                                stateMachine.headers())
                         .bindService())),
                 intercepted(guarded(new MaintenanceService(
-                                core.stateMachine().store(),
+                                stateMachine.store(),
                                 proposer,
-                                core.replication().status(),
-                                core.stateMachine().alarms(),
-                                core.stateMachine().quota(),
-                                core.replication().cluster(),
+                                replication.status(),
+                                stateMachine.alarms(),
+                                stateMachine.quota(),
+                                replication.cluster(),
                                 new LeadershipTransfer(
-                                        core.replication().cluster(),
-                                        core.replication().status(),
-                                        core.replication().control()),
+                                        replication.cluster(), replication.status(), replication.control()),
                                 new Downgrades(
-                                        core.replication().cluster(),
-                                        core.replication().reads(),
-                                        core.replication().internalProposer()),
-                                core.stateMachine().headers(),
+                                        replication.cluster(), replication.reads(), replication.internalProposer()),
+                                stateMachine.headers(),
                                 fullScans,
                                 new SnapshotStreams(
-                                        core.stateMachine().store(),
-                                        () -> core.replication()
-                                                .cluster()
-                                                .view()
-                                                .storageVersion(),
+                                        stateMachine.store(),
+                                        () -> replication.cluster().view().storageVersion(),
                                         backups,
                                         metrics.disk.backendSnapshotDurationSeconds::observeNanos))
                         .bind())));

@@ -96,23 +96,6 @@ public final class Proposals implements Proposer {
     /**
      * @param requestBytesMax the largest size of an encoded request
      * @param timeoutMillis how long a request may wait for a quorum
-     * @param wake wakes the Raft loop
-     */
-    public Proposals(RequestIds ids, StatusBoard status, long requestBytesMax, long timeoutMillis, Runnable wake) {
-        this(
-                ids,
-                status,
-                requestBytesMax,
-                timeoutMillis,
-                false,
-                new TimeoutCause(status, 0, since -> true),
-                wake,
-                NanoClock.SYSTEM);
-    }
-
-    /**
-     * @param requestBytesMax the largest size of an encoded request
-     * @param timeoutMillis how long a request may wait for a quorum
      * @param revocationsFirst whether lease revocations are still accepted when other requests are refused
      * @param timeoutCause chooses the error for a request that has timed out
      * @param wake wakes the Raft loop

@@ -108,7 +108,15 @@ public final class MemberLoops {
         store.setLeases(lessor);
         status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
         RequestIds ids = new RequestIds(ID, 0);
-        proposals = new Proposals(ids, status, 1 << 20, setup.timeoutMillis, setup.runRaft);
+        proposals = new Proposals(
+                ids,
+                status,
+                1 << 20,
+                setup.timeoutMillis,
+                false,
+                new TimeoutCause(status, 0, since -> true),
+                setup.runRaft,
+                NanoClock.SYSTEM);
         reads = new ReadIndexQueue(
                 status,
                 ids,
