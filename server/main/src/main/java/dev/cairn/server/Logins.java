@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutorService;
 
 /** Checks and hashes passwords for the services. Created by one thread; the parts that it returns are thread-safe. */
 final class Logins implements AutoCloseable {
-    /** The number of users who can log in repeatedly without their password being hashed again. */
+    /** The size of the cache of verified passwords, which saves the hash at repeated logins. */
     private static final int REMEMBERED_PASSWORDS_MAX = 1000;
 
     private final MemberCore core;

@@ -3,5 +3,5 @@ package dev.cairn.cluster.peer;
 import dev.cairn.backup.OutgoingSnapshots;
 import dev.cairn.backup.install.IncomingSnapshots;
 
-/** Sends and receives whole stores, for members that lag too far behind for log entries. Thread-safe. */
+/** Sends and receives whole stores, for members that need log entries which were dropped. Thread-safe. */
 public record SnapshotExchange(OutgoingSnapshots outgoing, IncomingSnapshots incoming) {}
