@@ -57,6 +57,7 @@ final class FileReader {
                     into.put(option, convert(option, key, value));
                 }
             }
+            UnknownKeys.warn(path, map, notices);
         } else if (document instanceof String || document instanceof Number || document instanceof Boolean) {
             throw new ConfigException(TYPE_ERROR + typeOf(document) + " into the configuration");
         }

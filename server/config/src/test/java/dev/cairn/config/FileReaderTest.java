@@ -7,10 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FileReaderTest {
@@ -53,6 +56,47 @@ class FileReaderTest {
         assertThat(config.snapshotCount()).isEqualTo(10_000);
         assertThat(config.heartbeatIntervalMillis()).isEqualTo(50);
         assertThat(config.notices()).anyMatch(n -> n.message().startsWith("loaded server configuration"));
+    }
+
+    private List<String> warningsOfUnknownKeys(String yaml) throws IOException {
+        return config(yaml).notices().stream()
+                .filter(notice -> notice.message().startsWith("ignored unknown key"))
+                .map(notice -> notice.fields().stream()
+                        .skip(1)
+                        .map(field -> field.value().toString())
+                        .collect(Collectors.joining(" -> ")))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "audit_log: a.log | audit_log -> audit-log",
+                "datadir: d | datadir -> data-dir",
+                "cert-file: c | cert-file -> client-transport-security.cert-file",
+                "experimental-max-learners: 2 | experimental-max-learners -> max-learners",
+                "peer-transport-security: {certfile: c} | peer-transport-security.certfile -> peer-transport-security.cert-file",
+                "socket-options.reuse-port: true | socket-options.reuse-port -> socket-options.reuse-port",
+                "zzzzzz: {a: 1, b: 2} | zzzzzz",
+                "7: 1 | 7"
+            })
+    void shouldWarnOfAnUnknownKeyAndNameTheNearestKnownOne(String yaml, String warning) throws IOException {
+        assertThat(warningsOfUnknownKeys(yaml)).containsExactly(warning);
+    }
+
+    @Test
+    void shouldNotWarnOfKnownOrEmptyKeys() throws IOException {
+        assertThat(warningsOfUnknownKeys("NaMe: a\nproxy:\nsocket-options: {Reuse-Port: true}\n"))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldBoundTheWarningsOfUnknownKeys() throws IOException {
+        String yaml = IntStream.range(0, 1000)
+                .mapToObj(i -> "x".repeat(500) + i + ": 1\n")
+                .collect(Collectors.joining());
+        assertThat(warningsOfUnknownKeys(yaml)).hasSize(32).allMatch(warning -> warning.length() == 100);
     }
 
     @Test
