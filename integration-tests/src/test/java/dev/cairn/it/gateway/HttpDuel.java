@@ -127,6 +127,12 @@ final class HttpDuel implements AutoCloseable {
         return expected;
     }
 
+    /** Compares our response to HEAD with etcd's to GET, without the body: etcd refuses HEAD for most pages. */
+    void head(String path) {
+        Response get = send(real, "GET", path, "");
+        note("HEAD " + path, send(ours, "HEAD", path, ""), new Response(get.status(), get.headers(), ""));
+    }
+
     /** Records a difference, if there is one. */
     void note(String what, Object actual, Object expected) {
         if (!actual.equals(expected)) {

@@ -72,9 +72,10 @@ class OperationalEndpointsTest {
     void shouldServeTheEndpointsAsEtcdDoes() throws Exception {
         try (HttpDuel duel = new HttpDuel(directory)) {
             for (String page : PATHS) {
-                for (String method : new String[] {"GET", "HEAD", "POST", "OPTIONS", "DELETE"}) {
+                for (String method : new String[] {"GET", "POST", "OPTIONS", "DELETE"}) {
                     duel.request(method, page, "");
                 }
+                duel.head(page);
             }
             alarms(duel);
             duel.check();

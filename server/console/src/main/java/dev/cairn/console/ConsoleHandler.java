@@ -118,7 +118,7 @@ public final class ConsoleHandler implements HttpHandler {
             return forward(request, path.substring(API.length()));
         }
         return CompletableFuture.completedFuture(
-                request.method().equals("GET") ? file(path.isEmpty() ? "index.html" : path) : HttpResponse.onlyGet());
+                request.isGetOrHead() ? file(path.isEmpty() ? "index.html" : path) : HttpResponse.onlyGet());
     }
 
     private CompletionStage<HttpResponse> forward(HttpRequest request, String call) {

@@ -94,4 +94,8 @@ public record HttpRequest(
             return text;
         }
     }
+
+    public boolean isGetOrHead() {
+        return method().equals("GET") || method().equals("HEAD");
+    }
 }

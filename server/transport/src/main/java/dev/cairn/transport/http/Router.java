@@ -67,11 +67,11 @@ public final class Router implements HttpHandler {
         return new Router(false, List.of(), List.of());
     }
 
-    /** Adds a page that only allows GET. */
+    /** Adds a page that only allows GET and HEAD. The connection omits the body for HEAD. */
     public void get(String path, HttpHandler page) {
         any(
                 path,
-                request -> request.method().equals("GET")
+                request -> request.isGetOrHead()
                         ? page.handle(request)
                         : CompletableFuture.completedFuture(HttpResponse.onlyGet()));
     }
@@ -205,9 +205,9 @@ public final class Router implements HttpHandler {
                         + (status == PERMANENTLY ? "Moved Permanently" : "Temporary Redirect") + "</a>.\n\n")
                 .getBytes(java.nio.charset.StandardCharsets.UTF_8);
         return r -> {
-            boolean shown = r.method().equals("GET") || r.method().equals("HEAD");
-            HttpResponse response =
-                    shown ? HttpResponse.of(status, "text/html; charset=utf-8", body) : HttpResponse.empty(status);
+            HttpResponse response = r.isGetOrHead()
+                    ? HttpResponse.of(status, "text/html; charset=utf-8", body)
+                    : HttpResponse.empty(status);
             return CompletableFuture.completedFuture(response.with("Location", location));
         };
     }

@@ -116,8 +116,11 @@ class StatusHandlersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/version", "/health", "/livez", "/readyz", "/readyz/non_learner", "/debug/vars"})
-    void shouldAllowOnlyGet(String path) {
-        for (String method : List.of("HEAD", "POST", "PUT", "DELETE", "get")) {
+    void shouldAllowOnlyGetAndHead(String path) {
+        assertThat(ask(router, "HEAD", path).status())
+                .isEqualTo(ask(router, "GET", path).status())
+                .isEqualTo(200);
+        for (String method : List.of("POST", "PUT", "DELETE", "get")) {
             HttpResponse answer = ask(router, method, path);
             assertThat(answer.status()).isEqualTo(405);
             assertThat(body(answer)).isEqualTo("Method Not Allowed\n");
