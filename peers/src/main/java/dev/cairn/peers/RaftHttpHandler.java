@@ -176,7 +176,10 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         String incompatible = PeerHeaders.refusal(headers, config);
         if (incompatible != null) {
             LOG.atWarn()
-                    .setMessage("rejected request from remote peer")
+                    .setMessage(
+                            incompatible.equals(PeerHeaders.CLUSTER_ID_MISMATCH)
+                                    ? "request cluster ID mismatch"
+                                    : "failed version compatibility check")
                     .addKeyValue("local-member-id", Long.toHexString(config.localId()))
                     .addKeyValue("remote-peer-server-name", headers.get(PeerHeaders.FROM))
                     .addKeyValue("remote-peer-server-version", headers.get(PeerHeaders.VERSION))

@@ -55,7 +55,7 @@ class StartLineDuelTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "--snapshot-count=7",
+                "--snapshot-count=7 --v2-deprecation=gone",
                 "--auto-compaction-retention=90m --feature-gates=CompactHashCheck=true,LeaseCheckpoint=false "
                         + "--cors=http://a.example:80,http://b.example:80 --max-request-bytes=100000 --election-timeout=1500 --pre-vote=false",
                 "--auto-compaction-mode=revision --auto-compaction-retention=1000 --quota-backend-bytes=100000000 "

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * ignored.
  */
 public final class CommandLine {
-    private static final String PREFIX = "ETCD_";
+    static final String PREFIX = "ETCD_";
 
     private final List<String> arguments;
     private final Map<String, String> environment;

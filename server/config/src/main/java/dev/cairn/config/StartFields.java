@@ -54,7 +54,8 @@ public final class StartFields {
         addDiscovery(fields, config);
         fields.put("downgrade-check-interval", GoDuration.format(config.downgradeCheckTime()));
         fields.put("max-learners", config.maxLearners());
-        fields.put("v2-deprecation", config.value(Options.V2_DEPRECATION));
+        // The default is in effect, whatever is given.
+        fields.put("v2-deprecation", Options.V2_DEPRECATION.defaultText);
         fields.put("java-version", Runtime.version().toString());
         return fields;
     }

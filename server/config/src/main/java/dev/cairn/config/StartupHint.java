@@ -1,30 +1,24 @@
 package dev.cairn.config;
 
-import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
-/** The message on the terminal after a start: where clients connect, and a command to try. Stateless. */
+/** The message on the terminal after a first try: where clients connect, and a command to try. Stateless. */
 public final class StartupHint {
     private StartupHint() {}
 
-    public static String of(ServerConfig config) {
-        List<EtcdUrl> urls =
-                config.advertiseClientUrls().isEmpty() ? config.listenClientUrls() : config.advertiseClientUrls();
-        if (urls.isEmpty()) {
-            return "etcd is ready";
-        }
-        EtcdUrl url = urls.get(0);
-        return "\netcd is ready: clients connect to " + url.text() + "\ntry: etcdctl --endpoints=" + url.text()
-                + (url.tls() ? " " + trust(config) : "") + " put greeting hello";
+    /**
+     * Whether the start has no settings at all. Any other start may have a program that reads its log, also through a
+     * terminal, and the hint is not JSON.
+     */
+    public static boolean isWanted(List<String> arguments, Map<String, String> environment) {
+        return arguments.isEmpty()
+                && environment.keySet().stream().noneMatch(name -> name.startsWith(CommandLine.PREFIX));
     }
 
-    /** The options with which a client trusts the server's certificate. */
-    private static String trust(ServerConfig config) {
-        if (config.certFile().isEmpty()) {
-            return "--cacert=" + Path.of(config.dataDir().toString(), "fixtures", "client", "cert.pem");
-        }
-        String clientCertificate =
-                config.clientCertAuth() || !config.trustedCaFile().isEmpty() ? " --cert=FILE --key=FILE" : "";
-        return "--cacert=" + (config.trustedCaFile().isEmpty() ? "FILE" : config.trustedCaFile()) + clientCertificate;
+    public static String of(ServerConfig config) {
+        String url = config.advertiseClientUrls().get(0).text();
+        return "\netcd is ready: clients connect to " + url + "\ntry: etcdctl --endpoints=" + url
+                + " put greeting hello";
     }
 }

@@ -82,7 +82,9 @@ public final class Main {
         Outcome outcome = CommandLine.read(List.of(arguments), System.getenv());
         answer(outcome);
         if (outcome instanceof Outcome.Start start) {
-            run(start.config());
+            run(
+                    start.config(),
+                    Boolean.getBoolean(TERMINAL) && StartupHint.isWanted(List.of(arguments), System.getenv()));
         }
     }
 
@@ -115,7 +117,7 @@ public final class Main {
         }
     }
 
-    private static void run(ServerConfig config) throws InterruptedException {
+    private static void run(ServerConfig config, boolean hint) throws InterruptedException {
         // Loading LMDB takes as long as all that runs before it is needed, so both run in parallel.
         Thread preload = new Thread(StoreOptions::preloadLmdb, "etcd-preload");
         preload.setDaemon(true);
@@ -138,7 +140,7 @@ public final class Main {
                         .addKeyValue("dir-type", "member")
                         .log();
             }
-            serve(config, log);
+            serve(config, hint, log);
         } catch (DiscoveryException e) {
             Optional<DiscoveryUrl> url = config.discoveryUrl();
             if (url.isPresent()) {
@@ -184,7 +186,7 @@ public final class Main {
     }
 
     /** Runs until the process is stopped. */
-    private static void serve(ServerConfig config, Logger log)
+    private static void serve(ServerConfig config, boolean hint, Logger log)
             throws IOException, StartException, InterruptedException {
         AtomicBoolean stopping = new AtomicBoolean();
         HeapTrimmer trimmer = HeapTrimmer.ofProcess();
@@ -199,7 +201,7 @@ public final class Main {
         if (!server.removed().isDone()) {
             member.serveClients();
             ServiceManager.announceReady(log);
-            if (Boolean.getBoolean(TERMINAL)) {
+            if (hint) {
                 Logs.flush();
                 System.err.println(StartupHint.of(config));
             }

@@ -56,7 +56,7 @@ public final class ForceNewCluster {
                     term, lastIndex + 1 + entries.size(), EntryType.CONF_CHANGE, ConfChangeFormat.encode(change)));
         }
         LOG.atWarn()
-                .setMessage("forcing a new cluster with this member only")
+                .setMessage("forcing restart member; it forms a new cluster alone")
                 .addKeyValue("local-member-id", MemberIdentity.hex(self))
                 .addKeyValue(
                         "removed-member-ids",

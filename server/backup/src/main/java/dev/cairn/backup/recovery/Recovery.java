@@ -243,9 +243,10 @@ public final class Recovery {
             throws StartException {
         Cluster.View members = new Cluster(identity, store).view();
         if (members.removed().contains(identity.memberId())) {
-            throw new StartException("the member " + MemberIdentity.hex(identity.memberId())
-                    + " has been permanently removed from the cluster; its data directory " + config.dataDir()
-                    + " must be removed");
+            // Helm charts search the log for these two sentences of etcd.
+            throw new StartException("the member has been permanently removed from the cluster; "
+                    + "data-dir used by this member must be removed (member "
+                    + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
         }
         if (appliedIndex > 0 && members.member(identity.memberId()) == null) {
             throw new StartException("the log in " + wal + " belongs to member "

@@ -163,17 +163,26 @@ public final class Reconfiguration {
 
     private void refuse(String what, String whom, EtcdError error, Completion<?> completion) {
         LOG.atWarn()
-                .setMessage(
-                        error == EtcdError.UNHEALTHY
-                                ? "rejecting member " + what
-                                        + " request; local member has not been connected to majority peers, reconfigure breaks active quorum"
-                                : "rejecting member " + what + " request")
+                .setMessage(refusalLine(what, error))
                 .addKeyValue(
                         "local-member-id", MemberIdentity.hex(cluster.identity().memberId()))
                 .addKeyValue("requested-member-" + what, whom)
                 .addKeyValue("error", error.message())
                 .log();
         completion.fail(error);
+    }
+
+    /** etcd's sentence for a refusal, where it has one. */
+    private static String refusalLine(String what, EtcdError error) {
+        String start = "rejecting member " + what + " request";
+        return switch (error) {
+            case UNHEALTHY ->
+                start + "; local member has not been connected to " + (what.equals("add") ? "majority" : "all")
+                        + " peers, reconfigure breaks active quorum";
+            case MEMBER_NOT_ENOUGH_STARTED -> start + "; not enough healthy members";
+            case LEARNER_NOT_READY -> "rejecting promote learner: learner is not ready";
+            default -> start;
+        };
     }
 
     /** Whether the peer URLs are syntactically valid. */

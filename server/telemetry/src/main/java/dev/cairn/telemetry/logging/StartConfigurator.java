@@ -12,9 +12,16 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 public final class StartConfigurator extends ContextAwareBase implements Configurator {
     private static final String OWN_PROCESS = "cairn.logging";
 
+    /**
+     * Part of Netty's channel IDs, which never leave the process. Without the property Netty searches the network
+     * interfaces for a hardware address, and warns if there is none.
+     */
+    private static final String MACHINE_ID = "io.grpc.netty.shaded.io.netty.machineId";
+
     /** Marks the process as a server or one of its tools. Must be called before anything logs. */
     public static void ownProcess() {
         System.setProperty(OWN_PROCESS, "true");
+        System.getProperties().putIfAbsent(MACHINE_ID, "00:00:00:00:00:00");
     }
 
     @Override
