@@ -9,7 +9,7 @@ import java.util.List;
  * @param localId the id of the local member
  * @param clusterId requests from and to other clusters are refused
  * @param localUrls the local member's peer URLs, as sent to other members
- * @param version the local member's version, such as {@code 3.7.1}
+ * @param version the local member's version, such as {@code 3.7.5}
  * @param minClusterVersion members with a lower version are refused
  * @param dialTimeout the time limit for opening a connection
  * @param redialInterval the minimum time between two attempts to open one stream
@@ -40,7 +40,7 @@ public record PeerConfig(
                 localId,
                 clusterId,
                 localUrls,
-                "3.7.1",
+                "3.7.5",
                 "3.0.0",
                 Duration.ofSeconds(1).plus(electionTimeout),
                 Duration.ofMillis(100),

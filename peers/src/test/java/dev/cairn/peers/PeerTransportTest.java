@@ -608,7 +608,7 @@ class PeerTransportTest {
 
     private static void askForStream(Socket socket, StreamKind kind, long from, long to) throws IOException {
         String request = "GET " + kind.path(from) + " HTTP/1.1\r\nHost: x\r\nX-Server-From: " + Long.toHexString(from)
-                + "\r\nX-Server-Version: 3.7.1\r\nX-Min-Cluster-Version: 3.0.0\r\nX-Etcd-Cluster-ID: "
+                + "\r\nX-Server-Version: 3.7.5\r\nX-Min-Cluster-Version: 3.0.0\r\nX-Etcd-Cluster-ID: "
                 + Long.toHexString(TestMember.CLUSTER) + "\r\nX-Raft-To: " + Long.toHexString(to) + "\r\n\r\n";
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     }

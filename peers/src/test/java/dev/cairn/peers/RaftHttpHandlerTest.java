@@ -201,7 +201,7 @@ class RaftHttpHandlerTest {
     private static Map<String, String> introduced() {
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put("X-Server-From", "b");
-        headers.put("X-Server-Version", "3.7.1");
+        headers.put("X-Server-Version", "3.7.5");
         headers.put("X-Min-Cluster-Version", "3.0.0");
         headers.put("X-Etcd-Cluster-ID", "c1");
         headers.put("X-Raft-To", "a");

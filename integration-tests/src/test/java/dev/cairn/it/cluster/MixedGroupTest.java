@@ -133,7 +133,7 @@ class MixedGroupTest {
         group.awaitEqualStores();
         for (int i = 0; i < 3; i++) {
             Client client = group.client(i);
-            assertThat(client.status().getVersion()).isEqualTo("3.7.1");
+            assertThat(client.status().getVersion()).isEqualTo("3.7.5");
             // The cluster determines the storage version of all members; a real etcd checks it every five seconds.
             await("the storage version of m" + i)
                     .atMost(Group.LIMIT)

@@ -124,7 +124,7 @@ class RaftEndpointsTest {
             throws Exception {
         Map<String, String> headers = new TreeMap<>(Map.of(
                 "X-Server-From", "5",
-                "X-Server-Version", "3.7.1",
+                "X-Server-Version", "3.7.5",
                 "X-Min-Cluster-Version", "3.0.0",
                 "X-Etcd-Cluster-ID", cluster,
                 "X-Raft-To", local));

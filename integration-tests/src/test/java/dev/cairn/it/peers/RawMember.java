@@ -66,7 +66,7 @@ import org.jspecify.annotations.Nullable;
 final class RawMember implements RaftHost, AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(100);
     private static final byte[] VERSION =
-            "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}".getBytes(UTF_8);
+            "{\"etcdserver\":\"3.7.5\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}".getBytes(UTF_8);
 
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final ScheduledExecutorService blocking = Executors.newSingleThreadScheduledExecutor();

@@ -8,7 +8,7 @@ import java.util.Locale;
  */
 public final class Release {
     /** The etcd release whose behaviour Cairn implements. */
-    public static final String ETCD_VERSION = "3.7.1";
+    public static final String ETCD_VERSION = "3.7.5";
 
     private Release() {}
 

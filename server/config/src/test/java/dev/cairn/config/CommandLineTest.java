@@ -187,7 +187,7 @@ class CommandLineTest {
         Outcome.Exit exit = exit(Map.of(), "--version", "--heartbeat-interval=0");
         assertThat(exit.status()).isZero();
         assertThat(exit.stdout().lines()).hasSize(4);
-        assertThat(exit.stdout()).startsWith("etcd Version: 3.7.1\nGit SHA: ").contains("\nGo OS/Arch: ");
+        assertThat(exit.stdout()).startsWith("etcd Version: 3.7.5\nGit SHA: ").contains("\nGo OS/Arch: ");
         assertThat(exit(Map.of(), "--version", "--nope").status()).isEqualTo(2);
     }
 

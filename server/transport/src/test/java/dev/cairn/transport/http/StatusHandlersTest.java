@@ -42,7 +42,7 @@ class StatusHandlersTest {
                         },
                         Duration.ofMillis(200))
                 .addTo(router);
-        StatusHandlers.addVersion(router, () -> new StatusHandlers.Versions("3.7.1", "3.7.0", "3.7.0"));
+        StatusHandlers.addVersion(router, () -> new StatusHandlers.Versions("3.7.5", "3.7.0", "3.7.0"));
         StatusHandlers.addMetrics(router, () -> CompletableFuture.completedFuture("a 1\n"));
         StatusHandlers.addVariables(
                 router, () -> CompletableFuture.completedFuture(Map.of("b", "{\"x\":1}", "a", "[]")));
@@ -105,7 +105,7 @@ class StatusHandlersTest {
         HttpResponse answer = get("/version");
         assertThat(answer.status()).isEqualTo(200);
         assertThat(body(answer))
-                .isEqualTo("{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}");
+                .isEqualTo("{\"etcdserver\":\"3.7.5\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}");
         assertThat(answer.headers())
                 .containsExactly(
                         Map.entry("Access-Control-Allow-Headers", "accept, content-type, authorization"),
