@@ -49,6 +49,8 @@ class FailPointCrashTest {
     /** Reached only in clusters of several members; {@code GroupFailPointsTest} covers them. */
     static final Set<FailPoint> IN_COMPANY = EnumSet.of(
             FailPoint.RAFT_BEFORE_FOLLOWER_SEND,
+            FailPoint.SNAP_DB_RENAME_BEFORE_DIR_SYNC,
+            FailPoint.SNAP_DB_DIR_SYNC_ERROR,
             FailPoint.RAFT_BEFORE_SAVE_SNAP,
             FailPoint.RAFT_AFTER_SAVE_SNAP,
             FailPoint.RAFT_AFTER_WAL_RELEASE,

@@ -157,6 +157,7 @@ class GroupFailPointsTest {
             for (int round = 0; round < ROUNDS; round++) {
                 for (List<FailPoint> points : List.of(
                         List.of(
+                                FailPoint.SNAP_DB_RENAME_BEFORE_DIR_SYNC,
                                 FailPoint.RAFT_BEFORE_SAVE_SNAP,
                                 FailPoint.RAFT_BEFORE_WAL_SAVE_SNAPHOT,
                                 FailPoint.RAFT_AFTER_SAVE_SNAP,
@@ -186,6 +187,26 @@ class GroupFailPointsTest {
                 }
             }
             check(group);
+        }
+    }
+
+    @Test
+    void shouldRefuseASnapshotWhoseDirectoryCannotBeSynced() throws InterruptedException {
+        String point = FailPoint.SNAP_DB_DIR_SYNC_ERROR.etcdName();
+        try (Group group = found()) {
+            group.makeLeader(0);
+            group.member(2).kill();
+            write(group, 0, point, MISSED);
+            group.ctlUntilDone(0, "put", "key", "missed");
+            group.member(2).startWith(point + "=2*return(\"planted failure\")");
+            group.start(2);
+            await("the missed write at m2")
+                    .atMost(LIMIT)
+                    .until(() -> ownValue(group).equals("missed"));
+            assertThat(group.member(2).log().lines().filter(line -> line.contains("planted failure")))
+                    .as("refused snapshots")
+                    .hasSize(2);
+            group.awaitEqualStores();
         }
     }
 

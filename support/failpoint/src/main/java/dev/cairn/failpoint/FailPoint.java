@@ -60,6 +60,10 @@ public enum FailPoint {
     BEFORE_WRITEBACK_BUF("beforeWritebackBuf"),
     /** After it has become visible. */
     AFTER_WRITEBACK_BUF("afterWritebackBuf"),
+    /** After a received database has got its final name, and before its directory is synced. */
+    SNAP_DB_RENAME_BEFORE_DIR_SYNC("snapDBRenameBeforeDirSync"),
+    /** With {@code return("text")}, the sync of that directory fails, with that text as the reason. */
+    SNAP_DB_DIR_SYNC_ERROR("snapDBDirSyncError"),
     /** Before a received store replaces the current one. */
     APPLY_BEFORE_OPEN_SNAPSHOT("applyBeforeOpenSnapshot"),
     /** After it has replaced the store, and before anything is restored from it. */

@@ -36,7 +36,7 @@ class FailPointTest {
     void shouldHaveTheNamesOfEtcd() throws IOException {
         try (InputStream in = Objects.requireNonNull(FailPointTest.class.getResourceAsStream("etcd-3.7-names.txt"))) {
             List<String> names = new String(in.readAllBytes(), UTF_8).lines().toList();
-            assertThat(names).hasSize(45);
+            assertThat(names).hasSize(47);
             assertThat(StreamSupport.stream(FailPoint.inOrder().spliterator(), false)
                             .map(FailPoint::etcdName))
                     .containsExactlyElementsOf(names);

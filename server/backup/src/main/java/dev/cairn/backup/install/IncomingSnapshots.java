@@ -3,6 +3,7 @@ package dev.cairn.backup.install;
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.UserTokens;
+import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
 import dev.cairn.files.DiskReserve;
 import dev.cairn.lease.ExpirySink;
@@ -163,6 +164,8 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
                 Prepared fresh = prepare(temporary, metadata);
                 try {
                     Files.move(temporary, files.databaseFile(metadata.index()), StandardCopyOption.ATOMIC_MOVE);
+                    FailPoint.SNAP_DB_RENAME_BEFORE_DIR_SYNC.hit();
+                    FailPoint.SNAP_DB_DIR_SYNC_ERROR.fail(IOException::new);
                     Directories.sync(snap);
                 } catch (IOException e) {
                     fresh.remove();
