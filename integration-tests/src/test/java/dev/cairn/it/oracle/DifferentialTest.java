@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import dev.cairn.it.process.Programs;
+import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
@@ -86,6 +91,52 @@ class DifferentialTest {
                 assertThat(watchLastRevision(ours, fragment)).isEqualTo(expected);
             }
         }
+    }
+
+    /** Most encoders omit an empty field. If it is on the wire, it still means one key, not all keys from there on. */
+    @Test
+    void shouldTakeAnEmptyRangeEndOnTheWireForOneKey() {
+        ByteString key = ByteString.copyFromUtf8("a");
+        RangeRequest range = RangeRequest.newBuilder()
+                .setKey(key)
+                .setUnknownFields(empty(RangeRequest.RANGE_END_FIELD_NUMBER))
+                .build();
+        DeleteRangeRequest delete = DeleteRangeRequest.newBuilder()
+                .setKey(key)
+                .setUnknownFields(empty(DeleteRangeRequest.RANGE_END_FIELD_NUMBER))
+                .build();
+        TxnRequest txn = TxnRequest.newBuilder()
+                .addCompare(Compare.newBuilder()
+                        .setKey(key)
+                        .setTarget(Compare.CompareTarget.VALUE)
+                        .setValue(key)
+                        .setUnknownFields(empty(Compare.RANGE_END_FIELD_NUMBER)))
+                .addSuccess(RequestOp.newBuilder().setRequestRange(range))
+                .build();
+        try (ServerPair servers = ServerPair.start(Programs.ours(), directory);
+                Duel duel = new Duel(servers.ours(), servers.real(), UnaryOperator.identity())) {
+            for (ByteString each : List.of(key, ByteString.copyFromUtf8("b"))) {
+                duel.compare(new Call(
+                        Rpc.PUT,
+                        PutRequest.newBuilder().setKey(each).setValue(each).build()));
+            }
+            assertThat(duel.compare(new Call(Rpc.RANGE, range)).toString()).contains("count: 1");
+            assertThat(duel.compare(new Call(Rpc.RANGE_STREAM, range)).toString())
+                    .contains("count: 1");
+            assertThat(duel.compare(new Call(Rpc.TXN, txn)).toString()).contains("succeeded: true", "count: 1");
+            assertThat(duel.compare(new Call(Rpc.DELETE_RANGE, delete)).toString())
+                    .contains("deleted: 1");
+        }
+    }
+
+    private static UnknownFieldSet empty(int field) {
+        return UnknownFieldSet.newBuilder()
+                .addField(
+                        field,
+                        UnknownFieldSet.Field.newBuilder()
+                                .addLengthDelimited(ByteString.EMPTY)
+                                .build())
+                .build();
     }
 
     private static void writeLargeRevision(Peer peer) {
