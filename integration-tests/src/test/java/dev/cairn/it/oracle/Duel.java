@@ -18,6 +18,7 @@ final class Duel implements AutoCloseable {
 
     private final Peer ours;
     private final Peer real;
+    private final boolean bothAreEtcd;
     private final Deque<String> trace = new ArrayDeque<>();
     private final FieldCensus census = new FieldCensus();
 
@@ -25,6 +26,7 @@ final class Duel implements AutoCloseable {
     Duel(ServerProcess ourServer, ServerProcess realServer, UnaryOperator<Message> fault) {
         this.ours = new Peer("ours", ourServer.target(), fault);
         this.real = new Peer("real", realServer.target(), UnaryOperator.identity());
+        this.bothAreEtcd = ourServer.program().equals(realServer.program());
     }
 
     Peer ours() {
@@ -39,6 +41,9 @@ final class Duel implements AutoCloseable {
     Outcome compare(Call call) {
         note(call.toString());
         Outcome expected = real.call(call);
+        if (!bothAreEtcd) {
+            expected = new KeysOnlyLeases(real, call).addTo(expected);
+        }
         Outcome actual = ours.call(call);
         Optional<String> difference = Comparison.difference(call, actual, expected);
         // A compaction continues after its response, and its digest is stored only when it has finished. The storage

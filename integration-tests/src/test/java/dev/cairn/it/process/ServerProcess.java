@@ -284,6 +284,10 @@ public final class ServerProcess implements AutoCloseable {
         return process != null && process.isAlive();
     }
 
+    public Path program() {
+        return binary;
+    }
+
     public long pid() {
         return Objects.requireNonNull(process, "never started").pid();
     }

@@ -107,6 +107,20 @@ class GrpcProxyTest {
     }
 
     @Test
+    void shouldReturnTheLeaseInAKeysOnlyRange() {
+        ProxyProcess proxy = proxy("--namespace=tenant/");
+        String lease = proxy.etcdctl("lease", "grant", "600").out().split(" ")[1];
+        proxy.etcdctl("put", "--lease=" + lease, "key", "value");
+        // The second serializable range is served from the cache.
+        for (String consistency : List.of("l", "s", "s")) {
+            assertThat(proxy.etcdctl("get", "--keys-only", "--consistency=" + consistency, "-w", "json", "key")
+                            .out())
+                    .contains("\"lease\":" + Long.parseLong(lease, 16))
+                    .doesNotContain("\"value\"");
+        }
+    }
+
+    @Test
     void shouldServeFromTheCacheUntilAWriteInvalidatesIt() {
         ProxyProcess proxy = proxy();
         KVGrpc.KVBlockingStub through = KVGrpc.newBlockingStub(connect(proxy.target()));

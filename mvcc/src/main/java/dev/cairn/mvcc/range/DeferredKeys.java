@@ -21,13 +21,14 @@ final class DeferredKeys extends DeferredRange {
     private static final int FIRST_CHUNK_BYTES = 256;
     private static final int CHUNK_BYTES_MAX = 16 << 10;
 
-    /** The maximum length of a key-value in addition to its key: two tags with lengths, three with numbers. */
-    private static final int BESIDE_KEY_BYTES_MAX = 2 * (1 + 5) + 3 * (1 + 10);
+    /** The maximum length of a key-value in addition to its key: two tags with lengths, four with numbers. */
+    private static final int BESIDE_KEY_BYTES_MAX = 2 * (1 + 5) + 4 * (1 + 10);
 
     private static final byte KEY_TAG = KeyValue.KEY_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
     private static final byte CREATE_TAG = KeyValue.CREATE_REVISION_FIELD_NUMBER << 3;
     private static final byte MOD_TAG = KeyValue.MOD_REVISION_FIELD_NUMBER << 3;
     private static final byte VERSION_TAG = KeyValue.VERSION_FIELD_NUMBER << 3;
+    private static final byte LEASE_TAG = KeyValue.LEASE_FIELD_NUMBER << 3;
 
     /** The full chunks are ready to be read; the last one is {@link #open}. */
     private final Deque<ByteBuffer> chunks = new ArrayDeque<>();
@@ -80,6 +81,7 @@ final class DeferredKeys extends DeferredRange {
         at = putField(at + keyBytes, CREATE_TAG, cursor.create());
         at = putField(at, MOD_TAG, cursor.mod());
         at = putField(at, VERSION_TAG, cursor.versionNumber());
+        at = putField(at, LEASE_TAG, cursor.lease());
         int length = at - begin;
         open[end] = KEY_VALUE_TAG;
         if (length > 0x7f) {

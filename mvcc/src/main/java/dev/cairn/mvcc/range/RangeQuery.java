@@ -17,9 +17,8 @@ import java.util.List;
  *
  * <p>Without filters and in key order, the response is built during the scan, and the keys beyond the limit are only
  * counted. Otherwise every key is examined, but only as many as the limit allows are kept ({@link SortedKeys}), and
- * their values are read at the end. Two peculiarities of etcd are preserved: a sort target without an order sorts
- * ascending, but only the first {@code limit + 1} keys; and a keys-only response contains the leases if the sort target
- * is VALUE.
+ * their values are read at the end. A peculiarity of etcd is preserved: a sort target without an order sorts ascending,
+ * but only the first {@code limit + 1} keys.
  */
 public final class RangeQuery {
     private final RangeRequest request;
@@ -180,14 +179,9 @@ public final class RangeQuery {
         return (min == 0 || revision >= min) && (max == 0 || revision <= max);
     }
 
-    /** The key-value in the form of a keys-only response. */
-    private ByteString withoutValue(RangeCursor cursor) {
+    /** The key-value in the form of a keys-only response. Unlike that of etcd 3.7, it has the lease. */
+    private static ByteString withoutValue(RangeCursor cursor) {
         return KeyValues.encode(
-                cursor.key(),
-                cursor.create(),
-                cursor.mod(),
-                cursor.versionNumber(),
-                ByteString.EMPTY,
-                target == SortTarget.VALUE ? cursor.lease() : 0);
+                cursor.key(), cursor.create(), cursor.mod(), cursor.versionNumber(), ByteString.EMPTY, cursor.lease());
     }
 }

@@ -7,7 +7,6 @@ import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest.SortOrder;
-import dev.cairn.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -148,9 +147,6 @@ final class Model {
             KeyValue.Builder one = kv.toBuilder();
             if (request.getKeysOnly()) {
                 one.clearValue();
-                if (request.getSortTarget() != SortTarget.VALUE) {
-                    one.clearLease();
-                }
             }
             encoded.add(one.build().toByteString());
         }
