@@ -2,7 +2,7 @@ package dev.cairn.bench;
 
 import dev.cairn.bench.process.Directories;
 import dev.cairn.bench.process.Waiting;
-import dev.cairn.bench.work.Figures;
+import dev.cairn.bench.work.Figure;
 import dev.cairn.bench.work.Group;
 import dev.cairn.bench.work.Plan;
 import dev.cairn.bench.work.Run;
@@ -32,7 +32,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "bench/run",
         description =
-                "Runs Cairn and a real etcd alternately under the same workloads, and reports the results of both.",
+                "Runs Cairn and a real etcd alternately under the same workloads, and reports the results of both."
+                        + " Without --work and --group, it runs the published workloads, which take an hour.",
         mixinStandardHelpOptions = true)
 public final class Bench implements Callable<Integer> {
     private static final int CLEAN_UP_TRIES = 50;
@@ -51,17 +52,20 @@ public final class Bench implements Callable<Integer> {
             description = "Directory with etcd, its benchmark tool and its certificates.")
     private Path oracle = Path.of("");
 
+    @Option(names = "--kubeload", description = "The program that bench/kubeload builds.")
+    private Path kubeload = Path.of("kubeload");
+
     @Option(
             names = "--pairs",
-            defaultValue = "5",
+            defaultValue = "3",
             description = "Runs of each workload on each server (default: ${DEFAULT-VALUE}).")
     private int pairs;
 
     @Option(
             names = "--share",
             defaultValue = "1",
-            description = "Divides the measured seconds and the numbers of keys, leases and versions by this number"
-                    + " (default: ${DEFAULT-VALUE}).")
+            description = "Divides the measured seconds and the numbers of keys, leases and versions by this number,"
+                    + " and the rate of Kubernetes' load (default: ${DEFAULT-VALUE}).")
     private int share;
 
     @Option(
@@ -102,8 +106,7 @@ public final class Bench implements Callable<Integer> {
 
     @Option(
             names = "--report",
-            description = "Output directory for the table, plots and raw results. Keeps existing results of"
-                    + " workloads that are not run.")
+            description = "Output directory for the table, plots and raw results. Replaces the report that is there.")
     private Optional<Path> directory = Optional.empty();
 
     private final PrintStream progress = System.err;
@@ -117,7 +120,8 @@ public final class Bench implements Callable<Integer> {
     public Integer call() throws IOException {
         List<Workload> workloads = chosen();
         if (list) {
-            workloads.forEach(workload -> System.out.println(line(workload)));
+            Plan whole = new Plan(Math.max(1, share), closedSeconds, openSeconds, cold ? 0 : warmUpSeconds);
+            workloads.forEach(workload -> System.out.println(line(workload, whole)));
             return 0;
         }
         if (share < 1 || pairs < 1) {
@@ -147,27 +151,40 @@ public final class Bench implements Callable<Integer> {
                     .findFirst()
                     .orElseThrow(() ->
                             new CommandLine.ParameterException(spec.commandLine(), "unknown group \"" + label + "\""));
-            Workloads.usual().stream()
+            Workloads.grouped().stream()
                     .filter(workload -> workload.group() == group && !workloads.contains(workload))
                     .forEach(workloads::add);
         }
         if (workloads.isEmpty()) {
-            return list ? Workloads.all() : Workloads.usual();
+            return list ? Workloads.all() : Workloads.headline();
         }
         return workloads;
     }
 
-    private static String line(Workload workload) {
-        return workload.group().label() + "\t\"" + workload.name() + "\"\t"
-                + workload.targets().stream().map(Target::text).collect(Collectors.joining(", "))
-                + (Workloads.usual().contains(workload) ? "" : "\t(only with --work)");
+    private String line(Workload workload, Plan plan) {
+        return String.join(
+                        "\t",
+                        workload.group().label(),
+                        "\"" + workload.name() + "\"",
+                        Progress.duration(seconds(workload, plan)),
+                        workload.targets().stream().map(Target::text).collect(Collectors.joining(", ")))
+                + (Workloads.headline().contains(workload) ? "\t(by default)" : "")
+                + (Workloads.grouped().contains(workload) ? "" : "\t(only with --work)");
+    }
+
+    /** The estimated duration of all runs of the workload. */
+    private double seconds(Workload workload, Plan plan) {
+        return servers() * (workload.fillSeconds(plan) + pairs * workload.seconds(plan));
+    }
+
+    private int servers() {
+        return withoutEtcd ? 1 : 2;
     }
 
     /** @return 0, or 1 if a workload failed */
     private int run(List<Workload> workloads, Plan plan, Path scratch) throws IOException {
         Report report = directory.map(Report::new).orElse(null);
-        Results results = report == null ? new Results() : report.earlier();
-        String conditions = conditions(plan);
+        Results results = new Results(conditions(plan));
         List<Workload> able = new ArrayList<>();
         for (Workload workload : workloads) {
             Optional<String> missing = workload.setting().missing();
@@ -175,46 +192,40 @@ public final class Bench implements Callable<Integer> {
                     reason -> progress.println("skipped: " + workload.name() + ": " + reason),
                     () -> able.add(workload));
         }
-        double planned = able.stream()
-                .mapToDouble(workload -> 2 * (workload.fillSeconds(plan) + pairs * workload.seconds(plan)))
-                .sum();
+        double planned =
+                able.stream().mapToDouble(workload -> seconds(workload, plan)).sum();
         progress.printf("%d workloads, %d pairs; about %s%n", able.size(), pairs, Progress.duration(planned));
         Progress overall = new Progress(planned, System.nanoTime());
-        List<String> failed = new ArrayList<>();
         for (Workload workload : able) {
             try {
-                results.put(workload.name(), measure(workload, plan, scratch, conditions, overall));
-                if (report != null) {
-                    report.write(Workloads.all(), results);
-                }
+                results.put(workload.name(), measure(workload, plan, scratch, overall));
             } catch (IOException | RuntimeException e) {
                 if (ended) {
-                    break;
+                    return 1;
                 }
-                failed.add(workload.name());
+                results.fail(workload.name());
                 progress.println(workload.name() + " failed: ");
                 e.printStackTrace(progress);
             }
+            if (report != null) {
+                report.write(workloads, results);
+            }
         }
         System.out.println(Table.of(workloads, results));
-        if (!failed.isEmpty()) {
-            progress.println("failed: " + String.join("; ", failed));
-        }
-        return failed.isEmpty() ? 0 : 1;
+        return results.failed().isEmpty() ? 0 : 1;
     }
 
-    private Results.Measurement measure(Workload workload, Plan plan, Path scratch, String conditions, Progress overall)
+    private Results.Measurement measure(Workload workload, Plan plan, Path scratch, Progress overall)
             throws IOException {
-        try (Run oursRun = new Run(ours, oracle, scratch, plan);
-                Run etcdRun = new Run(oracle.resolve("etcd"), oracle, scratch, plan)) {
-            return measure(workload, plan, oursRun, etcdRun, conditions, overall);
+        try (Run oursRun = new Run(ours, oracle, kubeload, scratch, plan);
+                Run etcdRun = new Run(oracle.resolve("etcd"), oracle, kubeload, scratch, plan)) {
+            return measure(workload, plan, oursRun, etcdRun, overall);
         }
     }
 
-    private Results.Measurement measure(
-            Workload workload, Plan plan, Run oursRun, Run etcdRun, String conditions, Progress overall)
+    private Results.Measurement measure(Workload workload, Plan plan, Run oursRun, Run etcdRun, Progress overall)
             throws IOException {
-        Results.Measurement measurement = Results.Measurement.under(conditions);
+        Results.Measurement measurement = new Results.Measurement();
         for (int pair = 0; pair < pairs; pair++) {
             // The order alternates, since the first server of a pair finds the disk and the machine in a different
             // state.
@@ -222,10 +233,10 @@ public final class Bench implements Callable<Integer> {
             Sample first = etcdFirst ? runEtcd(workload, etcdRun) : workload.run(oursRun);
             Sample second = etcdFirst ? workload.run(oursRun) : runEtcd(workload, etcdRun);
             measurement.add(etcdFirst ? second : first, etcdFirst ? first : second);
-            overall.finished(2 * (workload.seconds(plan) + (pair == 0 ? workload.fillSeconds(plan) : 0)));
+            overall.finished(servers() * (workload.seconds(plan) + (pair == 0 ? workload.fillSeconds(plan) : 0)));
             progress.printf(
-                    "%s %s, pair %d of %d: %s%n",
-                    overall.text(System.nanoTime()), workload.name(), pair + 1, pairs, lastPair(measurement));
+                    "%s %s, pair %d of %d:%s%n",
+                    overall.text(System.nanoTime()), workload.name(), pair + 1, pairs, lastPair(workload, measurement));
         }
         return measurement;
     }
@@ -248,25 +259,23 @@ public final class Bench implements Callable<Integer> {
         }
     }
 
-    /** The ratios of the most informative figures. */
-    private static String lastPair(Results.Measurement measurement) {
+    /** The figures that have a target, or else the first one: a line each. */
+    private static String lastPair(Workload workload, Results.Measurement measurement) {
         Results.Pair pair = measurement.pairs().get(measurement.pairs().size() - 1);
-        List<String> main = List.of(Figures.THROUGHPUT.name(), Figures.CPU.name());
-        String ratios = main.stream()
-                .filter(pair::both)
-                .map(name -> String.format(Locale.ROOT, "%s %.2f", name, pair.ratio(name)))
-                .collect(Collectors.joining(", "));
-        if (!ratios.isEmpty()) {
-            return ratios + " of etcd's";
-        }
-        String first = measurement.figures().get(0).name();
-        return String.format(Locale.ROOT, "%s %.1f, etcd's %.1f", first, pair.ours(first), pair.etcd(first));
+        List<Figure> figures = workload.targets().isEmpty()
+                ? measurement.figures().subList(0, 1)
+                : workload.targets().stream().map(Target::figure).distinct().toList();
+        return figures.stream()
+                .map(Figure::name)
+                .map(name -> "\n    " + name + " " + Table.number(pair.ours(name)) + ", etcd's "
+                        + Table.number(pair.etcd(name)))
+                .collect(Collectors.joining());
     }
 
     private String conditions(Plan plan) throws IOException {
         return String.format(
                 Locale.ROOT,
-                "%s, %s; medians of %d %s, %s; %.3g s of clients, %.3g s at a steady rate%s.",
+                "%s, %s; %d %s. Loads other than Kubernetes': %s; %.3g s of clients, %.3g s at a steady rate%s.",
                 LocalDate.now(ZoneOffset.UTC),
                 Machine.describe(ours, oracle.resolve("etcd")),
                 pairs,
@@ -276,7 +285,7 @@ public final class Bench implements Callable<Integer> {
                         : String.format(Locale.ROOT, "after %.3g s of warm-up", plan.warmUpSeconds()),
                 plan.closed(),
                 plan.open(),
-                share == 1 ? "" : "; 1/" + share + " of keys, leases and versions");
+                share == 1 ? "" : "; 1/" + share + " of keys, leases, versions and Kubernetes' load");
     }
 
     /** Runs at exit and on interruption, when servers may still be running and writing. */

@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Compares one figure of one workload between the two servers. If etcd's value is zero or missing, the ratio is
- * {@link Double#NaN}. Immutable.
+ * Compares one figure of one workload between the two servers. If etcd's value is missing or both are zero, the
+ * ratio is {@link Double#NaN}; if only etcd's is zero, it is infinite. Immutable.
  *
  * @param ours the median of our server's values
  * @param etcd the median of etcd's values
@@ -31,7 +31,7 @@ record Comparison(double ours, double etcd, double ratio, double from, double to
         double[] etcd = pairs.stream().mapToDouble(pair -> pair.etcd(name)).toArray();
         double[] ratios = pairs.stream()
                 .mapToDouble(pair -> pair.ratio(name))
-                .filter(Double::isFinite)
+                .filter(ratio -> !Double.isNaN(ratio))
                 .sorted()
                 .toArray();
         boolean none = ratios.length == 0;
@@ -49,6 +49,9 @@ record Comparison(double ours, double etcd, double ratio, double from, double to
 
     /** Formatted like {@code 2.31 (2.20–2.45)}. */
     String ratioWithSpread() {
-        return hasRatio() ? String.format(Locale.ROOT, "%.2f (%.2f–%.2f)", ratio, from, to) : "–";
+        return hasRatio()
+                ? String.format(Locale.ROOT, "%.2f (%.2f–%.2f)", ratio, from, to)
+                        .replace("Infinity", "∞")
+                : "–";
     }
 }

@@ -2,8 +2,6 @@ package dev.cairn.bench;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
-import com.google.gson.JsonParseException;
-import com.google.gson.reflect.TypeToken;
 import dev.cairn.bench.work.Figure;
 import dev.cairn.bench.work.Sample;
 import java.io.IOException;
@@ -14,12 +12,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** The results of all workloads, from one or several benchmark runs; stored as a JSON file. Confined to one thread. */
+/** The results of one run of the benchmark: one commit, one machine, one plan. Confined to one thread. */
 final class Results {
     private static final Gson JSON = new GsonBuilder()
             .serializeSpecialFloatingPointValues()
@@ -28,10 +23,6 @@ final class Results {
 
     /** The figures of one run of each server, by name. */
     record Pair(Map<String, Double> ours, Map<String, Double> etcd) {
-        boolean both(String figure) {
-            return ours.containsKey(figure) && etcd.containsKey(figure);
-        }
-
         /** {@link Double#NaN} if the run did not measure the figure. */
         double ours(String figure) {
             return ours.getOrDefault(figure, Double.NaN);
@@ -47,14 +38,10 @@ final class Results {
         }
     }
 
-    /**
-     * All pairs of one workload.
-     *
-     * @param conditions date, machine and settings of the measurement
-     */
-    record Measurement(String conditions, List<Figure> figures, List<Pair> pairs) {
-        static Measurement under(String conditions) {
-            return new Measurement(conditions, new ArrayList<>(), new ArrayList<>());
+    /** All pairs of one workload. */
+    record Measurement(List<Figure> figures, List<Pair> pairs) {
+        Measurement() {
+            this(new ArrayList<>(), new ArrayList<>());
         }
 
         Measurement add(Sample ours, Sample etcd) {
@@ -72,46 +59,32 @@ final class Results {
             });
             return values;
         }
-
-        Optional<Figure> figure(String name) {
-            return figures.stream().filter(figure -> figure.name().equals(name)).findFirst();
-        }
     }
 
+    private final String conditions;
     private final Map<String, Measurement> workloads = new LinkedHashMap<>();
+    private final List<String> failed = new ArrayList<>();
 
-    /**
-     * Reads the results from a file; returns no results if it does not exist.
-     *
-     * @throws IOException if the file cannot be read or has another format
-     */
-    static Results read(Path file) throws IOException {
-        Results results = new Results();
-        if (Files.exists(file)) {
-            try {
-                Map<String, Measurement> read =
-                        JSON.fromJson(Files.readString(file), new TypeToken<Map<String, Measurement>>() {}.getType());
-                // Gson sets missing fields to null, regardless of the declared types.
-                if (read == null || !read.values().stream().allMatch(Results::isWhole)) {
-                    throw new IOException(file + " has an unknown format");
-                }
-                results.workloads.putAll(read);
-            } catch (JsonParseException e) {
-                throw new IOException(file + " has an unknown format", e);
-            }
-        }
-        return results;
+    /** @param conditions date, machine, versions and settings */
+    Results(String conditions) {
+        this.conditions = conditions;
     }
 
-    private static boolean isWhole(@Nullable Measurement measurement) {
-        return measurement != null
-                && Stream.of(measurement.conditions(), measurement.figures(), measurement.pairs())
-                        .allMatch(Objects::nonNull);
+    String conditions() {
+        return conditions;
     }
 
-    /** Replaces earlier results of the workload. */
     void put(String workload, Measurement measurement) {
         workloads.put(workload, measurement);
+    }
+
+    void fail(String workload) {
+        failed.add(workload);
+    }
+
+    /** The workloads that have ended with an error. */
+    List<String> failed() {
+        return List.copyOf(failed);
     }
 
     /** Empty if there are no results for the workload. */
@@ -119,15 +92,10 @@ final class Results {
         return Optional.ofNullable(workloads.get(workload));
     }
 
-    /** The workloads that have results. */
-    List<String> names() {
-        return List.copyOf(workloads.keySet());
-    }
-
     /** Replaces the file atomically: readers see the old or the new content, even if the process is killed. */
     void write(Path file) throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(next, JSON.toJson(workloads));
+        Files.writeString(next, JSON.toJson(this));
         Files.move(next, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.bench.process;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -16,6 +17,15 @@ public final class Directories {
         try (Stream<Path> files = Files.walk(directory)) {
             files.sorted(Comparator.reverseOrder()).forEach(Directories::delete);
         }
+    }
+
+    /** The total length of the files in a directory that a server is using. */
+    static long bytes(Path directory) {
+        // Unlike Files.walk, java.io.File tolerates files that disappear meanwhile.
+        File[] children = directory.toFile().listFiles();
+        return children == null
+                ? directory.toFile().length()
+                : Stream.of(children).mapToLong(child -> bytes(child.toPath())).sum();
     }
 
     private static void delete(Path file) {

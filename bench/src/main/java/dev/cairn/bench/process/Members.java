@@ -1,11 +1,13 @@
 package dev.cairn.bench.process;
 
+import com.google.protobuf.ByteString;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -26,7 +28,7 @@ public final class Members implements Channels, AutoCloseable {
     private static final int STATUS_LIMIT_SECONDS = 2;
 
     private final Setting setting;
-    private final Path fixtures;
+    private final Certificates certificates;
     private final Path directory;
     private final List<Server> all = new ArrayList<>();
     private final @Nullable SslContext tls;
@@ -35,11 +37,9 @@ public final class Members implements Channels, AutoCloseable {
 
     private Members(Setting setting, Path fixtures, Path directory) throws IOException {
         this.setting = setting;
-        this.fixtures = fixtures;
+        certificates = new Certificates(setting, fixtures);
         this.directory = directory;
-        tls = setting != Setting.TLS
-                ? null
-                : GrpcSslContexts.forClient().trustManager(authority().toFile()).build();
+        tls = certificates.clientContext();
     }
 
     /**
@@ -60,7 +60,7 @@ public final class Members implements Channels, AutoCloseable {
     }
 
     private void start(Path binary) throws IOException {
-        List<Ports> ports = Ports.free(setting.members());
+        List<Ports> ports = Ports.free(setting);
         StringBuilder cluster = new StringBuilder();
         for (int i = 0; i < ports.size(); i++) {
             cluster.append(i == 0 ? "" : ",")
@@ -69,17 +69,16 @@ public final class Members implements Channels, AutoCloseable {
                     .append('=')
                     .append(ports.get(i).peerUrl());
         }
-        List<String> further = setting != Setting.TLS
-                ? List.of()
-                : List.of(
-                        "--cert-file=" + fixtures.resolve("server.crt"),
-                        "--key-file=" + fixtures.resolve("server.key.insecure"));
+        List<String> further = certificates.serverFlags();
         for (int i = 0; i < ports.size(); i++) {
             String name = "m" + i;
             all.add(new Server(
                     setting, binary, directory.resolve(name), name, ports.get(i), cluster.toString(), further));
         }
         for (Server server : all) {
+            if (setting.isKubernetes()) {
+                server.logQuietly(collectorLog(), () -> serves(server));
+            }
             server.launch();
         }
         for (Server server : all) {
@@ -94,8 +93,26 @@ public final class Members implements Channels, AutoCloseable {
         }
     }
 
-    private Path authority() {
-        return fixtures.resolve("ca.crt");
+    /** Whether the server answers a linearizable read. */
+    private boolean serves(Server server) {
+        ManagedChannel channel = open(server);
+        try {
+            return KVGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(STATUS_LIMIT_SECONDS, TimeUnit.SECONDS)
+                    .range(RangeRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("health"))
+                            .build())
+                    .hasHeader();
+        } catch (StatusRuntimeException notYet) {
+            return false;
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /** Only the members of the Kubernetes settings write it. */
+    public CollectorLog collectorLog() {
+        return new CollectorLog(directory);
     }
 
     public List<Server> all() {
@@ -118,9 +135,7 @@ public final class Members implements Channels, AutoCloseable {
         List<String> arguments = new ArrayList<>();
         arguments.add("--endpoints="
                 + all.stream().map(server -> scheme + server.target()).collect(Collectors.joining(",")));
-        if (tls != null) {
-            arguments.add("--cacert=" + authority());
-        }
+        arguments.addAll(certificates.clientFlags());
         return arguments;
     }
 
@@ -228,7 +243,10 @@ public final class Members implements Channels, AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        all.forEach(Server::close);
+        // The data is of no further use, and the last members of a cluster take seconds to stop gracefully.
+        for (Server server : all) {
+            server.discard();
+        }
         Directories.remove(directory);
         if (limit != null) {
             limit.close();

@@ -11,10 +11,10 @@ import java.util.List;
  */
 record Ports(String client, String peerUrl) {
     /** Returns different ports for each member. */
-    static List<Ports> free(int members) {
+    static List<Ports> free(Setting setting) {
         List<Ports> found = new ArrayList<>();
-        for (int i = 0; i < members; i++) {
-            found.add(new Ports("127.0.0.1:" + next(), "http://127.0.0.1:" + next()));
+        for (int i = 0; i < setting.members(); i++) {
+            found.add(new Ports("127.0.0.1:" + next(), setting.peerScheme() + "://127.0.0.1:" + next()));
         }
         return found;
     }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +23,15 @@ public final class Server implements AutoCloseable {
     /** More than any workload needs, and the same for both servers. */
     private static final String QUOTA = "--quota-backend-bytes=" + (64L << 30);
 
-    private final List<String> command;
+    private static final long PROBE_MILLIS = 50;
+
+    private final ProcessBuilder builder;
+    private final Path errors;
     private final String target;
     private final Path data;
     private volatile @Nullable Process process;
     private long launchedAtNanos;
+    private @Nullable BooleanSupplier probe;
 
     /**
      * Does not start the server.
@@ -35,10 +40,11 @@ public final class Server implements AutoCloseable {
      * @param further options in addition to addresses, name and data directory
      */
     Server(Setting setting, Path binary, Path data, String name, Ports ports, String cluster, List<String> further) {
-        String scheme = setting == Setting.TLS ? "https" : "http";
+        String scheme = setting.clientScheme();
         target = ports.client();
         this.data = data;
-        command = new ArrayList<>(setting.prefix());
+        errors = data.resolveSibling(name + ".log");
+        List<String> command = new ArrayList<>(setting.prefix());
         command.addAll(List.of(
                 binary.toString(),
                 "--name=" + name,
@@ -50,11 +56,24 @@ public final class Server implements AutoCloseable {
                 "--initial-cluster=" + cluster,
                 QUOTA));
         command.addAll(further);
+        builder = new ProcessBuilder(command).redirectErrorStream(true);
+    }
+
+    /**
+     * Lets the server log only errors and the pauses of its collector. It then does not log that it is ready.
+     *
+     * @param serves whether the server answers a request
+     */
+    void logQuietly(CollectorLog collectorLog, BooleanSupplier serves) {
+        builder.command().add("--log-level=error");
+        builder.redirectOutput(errors.toFile());
+        collectorLog.enableIn(builder.environment());
+        probe = serves;
     }
 
     /** A single-member cluster on a data directory that is not deleted; not started yet. */
     public static Server on(Path binary, Path data) throws IOException {
-        Ports ports = Ports.free(1).get(0);
+        Ports ports = Ports.free(Setting.PLAIN).get(0);
         return new Server(Setting.PLAIN, binary, data, "default", ports, "default=" + ports.peerUrl(), List.of());
     }
 
@@ -62,6 +81,11 @@ public final class Server implements AutoCloseable {
     public double storeFileBytes() throws IOException {
         Path ours = data.resolve("member/lmdb/data.mdb");
         return Files.size(Files.exists(ours) ? ours : data.resolve("member/snap/db"));
+    }
+
+    /** The length of all files: the database, the log and snapshots. */
+    public double dataDirectoryBytes() {
+        return Directories.bytes(data);
     }
 
     /** Host and port for clients. */
@@ -83,7 +107,7 @@ public final class Server implements AutoCloseable {
     /** Returns immediately: one of three members becomes ready only after another one has been started. */
     void launch() throws IOException {
         launchedAtNanos = System.nanoTime();
-        process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        process = builder.start();
     }
 
     /** The {@link System#nanoTime()} at which the process was last started. */
@@ -92,6 +116,20 @@ public final class Server implements AutoCloseable {
     }
 
     double awaitReady() throws IOException {
+        return probe == null ? awaitReadyLine() : awaitAnswer(probe);
+    }
+
+    private double awaitAnswer(BooleanSupplier serves) throws IOException {
+        Waiting.until(target + " to serve", PROBE_MILLIS, () -> {
+            if (!running().isAlive()) {
+                throw new IllegalStateException("server exited before it was ready:\n" + Files.readString(errors));
+            }
+            return serves.getAsBoolean();
+        });
+        return (System.nanoTime() - launchedAtNanos) / 1e6;
+    }
+
+    private double awaitReadyLine() throws IOException {
         BufferedReader log = running().inputReader();
         Deque<String> lastLines = new ArrayDeque<>();
         for (String line = log.readLine(); line != null; line = log.readLine()) {
@@ -155,6 +193,20 @@ public final class Server implements AutoCloseable {
         running().destroyForcibly();
     }
 
+    /** Suspends the process with SIGSTOP. As with a lost machine, its connections stay open and silent. */
+    public void freeze() throws IOException {
+        Process kill = new ProcessBuilder("sh", "-c", "kill -STOP " + running().pid())
+                .inheritIO()
+                .start();
+        try {
+            if (kill.waitFor() != 0) {
+                throw new IOException("failed to freeze " + target);
+            }
+        } catch (InterruptedException e) {
+            throw Waiting.interrupted(e);
+        }
+    }
+
     /** Returns when the process has ended after {@link #kill()}. */
     public void awaitEnd() throws IOException {
         try {
@@ -163,6 +215,14 @@ public final class Server implements AutoCloseable {
             }
         } catch (InterruptedException e) {
             throw Waiting.interrupted(e);
+        }
+    }
+
+    /** Kills the server if it was started; returns when it has ended. */
+    void discard() throws IOException {
+        if (process != null) {
+            kill();
+            awaitEnd();
         }
     }
 

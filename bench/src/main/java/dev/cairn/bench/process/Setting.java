@@ -15,6 +15,13 @@ public enum Setting {
     TLS,
     /** Three members, without TLS. */
     THREE_MEMBERS,
+    /**
+     * Three members with certificates for both sides on all ports, as Kubernetes sets them up. They log errors only:
+     * etcd would otherwise spend CPU on a warning for each slow request.
+     */
+    KUBERNETES,
+    /** Like {@link #KUBERNETES}, with one member. */
+    KUBERNETES_ONE_MEMBER,
     /** One member on a disk where every sync takes ten milliseconds longer. */
     SLOW_DISK,
     /** One member under a {@link DiskLimit}. */
@@ -25,7 +32,19 @@ public enum Setting {
 
     /** The number of servers. */
     public int members() {
-        return this == THREE_MEMBERS ? 3 : 1;
+        return this == THREE_MEMBERS || this == KUBERNETES ? 3 : 1;
+    }
+
+    boolean isKubernetes() {
+        return this == KUBERNETES || this == KUBERNETES_ONE_MEMBER;
+    }
+
+    String clientScheme() {
+        return this == TLS || isKubernetes() ? "https" : "http";
+    }
+
+    String peerScheme() {
+        return isKubernetes() ? "https" : "http";
     }
 
     /**

@@ -19,12 +19,17 @@ public final class Waiting {
 
     /** @throws IOException if the condition does not become true in time */
     public static void until(String what, Condition condition) throws IOException {
+        until(what, POLL_MILLIS, condition);
+    }
+
+    /** For a condition that is costly to test. */
+    static void until(String what, long pollMillis, Condition condition) throws IOException {
         long began = System.nanoTime();
         while (!condition.holds()) {
             if (System.nanoTime() - began > LIMIT_NANOS) {
                 throw new IOException("timed out waiting for " + what);
             }
-            pause(POLL_MILLIS);
+            pause(pollMillis);
         }
     }
 

@@ -17,18 +17,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Repeatedly kills the leader of a cluster of three. Measures the time from the kill to the first put that one of the
+ * Repeatedly takes the leader from a cluster of three. Measures the time from then to the first put that one of the
  * remaining members acknowledges. A client sends a put every few milliseconds, without waiting for earlier ones.
  *
- * @param times the number of kills in one run
+ * @param times the number of losses in one run
  */
-record FailOver(Heading heading, int times) implements Scenario {
+record FailOver(Heading heading, Loss loss, int times) implements Scenario {
+    /** How the leader is lost. */
+    enum Loss {
+        /** The process is killed, and the kernel closes its connections. */
+        PROCESS,
+        /** The process is frozen, so that the others notice only its silence. */
+        MACHINE
+    }
+
     static final Figure MEDIAN = Figure.of("fail-over", "ms");
     private static final Figure LONGEST = Figure.of("longest fail-over", "ms");
 
     private static final long EVERY_MILLIS = 5;
     private static final long GIVE_UP_SECONDS = 10;
-    private static final double ONE_SECONDS = 6;
+    private static final double ONE_SECONDS = 4;
 
     @Override
     public Setting setting() {
@@ -52,7 +60,7 @@ record FailOver(Heading heading, int times) implements Scenario {
     }
 
     /** When this returns, all members are running again. */
-    private static double failOver(Members members) throws IOException {
+    private double failOver(Members members) throws IOException {
         Server leader = members.leader();
         List<ManagedChannel> others = new ArrayList<>();
         try {
@@ -65,10 +73,15 @@ record FailOver(Heading heading, int times) implements Scenario {
                 }
             }
             AtomicLong acknowledged = new AtomicLong();
-            long killed = System.nanoTime();
-            leader.kill();
+            if (loss == Loss.MACHINE) {
+                leader.freeze();
+            }
+            long lost = System.nanoTime();
+            if (loss == Loss.PROCESS) {
+                leader.kill();
+            }
             for (int i = 0; acknowledged.get() == 0; i++) {
-                if (System.nanoTime() - killed > TimeUnit.MINUTES.toNanos(1)) {
+                if (System.nanoTime() - lost > TimeUnit.MINUTES.toNanos(1)) {
                     throw new IOException("remaining members acknowledge no put");
                 }
                 KVGrpc.newStub(others.get(i % others.size()))
@@ -76,9 +89,10 @@ record FailOver(Heading heading, int times) implements Scenario {
                         .put(Keys.put(i), new First(acknowledged));
                 Waiting.pause(EVERY_MILLIS);
             }
-            return (acknowledged.get() - killed) / 1e6;
+            return (acknowledged.get() - lost) / 1e6;
         } finally {
             others.forEach(ManagedChannel::shutdownNow);
+            leader.kill();
             leader.awaitEnd();
             leader.start();
             members.awaitAgreement();

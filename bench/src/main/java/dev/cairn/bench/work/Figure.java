@@ -11,4 +11,9 @@ public record Figure(String name, String unit, boolean moreIsBetter) {
     static Figure of(String name, String unit) {
         return new Figure(name, unit, false);
     }
+
+    /** The same quantity in one part of a workload. */
+    Figure in(String part) {
+        return new Figure(part + ": " + name, unit, moreIsBetter);
+    }
 }

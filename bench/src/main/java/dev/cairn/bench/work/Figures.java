@@ -6,6 +6,7 @@ public final class Figures {
     public static final Figure CPU = Figure.of("CPU for 100k", "s");
     public static final Figure P50 = Figure.of("p50", "ms");
     public static final Figure P99 = Figure.of("p99", "ms");
+    public static final Figure P999 = Figure.of("p99.9", "ms");
     public static final Figure STEADY_P50 = Figure.of("steady p50", "ms");
     public static final Figure STEADY_P99 = Figure.of("steady p99", "ms");
     public static final Figure STEADY_P999 = Figure.of("steady p99.9", "ms");

@@ -11,7 +11,7 @@ import java.util.List;
  *
  * @param clients of the load
  * @param connections of the load
- * @param loads arguments of etcd's tool for each load; they run one after the other
+ * @param loads arguments of etcd's tool for each load; they run one after the other, and there may be none
  */
 record Memory(Heading heading, int clients, int connections, List<List<String>> loads) implements Scenario {
     static final Figure IDLE = Figure.of("RSS idle", "MiB");
@@ -36,6 +36,9 @@ record Memory(Heading heading, int clients, int connections, List<List<String>> 
                     .add(Figures.START, members.startMillis())
                     .add(IDLE, server.usage().residentMebibytes())
                     .add(OWN_IDLE, server.usage().ownMebibytes());
+            if (loads.isEmpty()) {
+                return sample;
+            }
             for (List<String> load : loads) {
                 double rate = run.warmUp(members, load, clients, connections, GUESS_PER_SECOND);
                 run.closedLoop(

@@ -1,6 +1,7 @@
 package dev.cairn.bench.work;
 
 import dev.cairn.bench.load.ClosedLoop;
+import dev.cairn.bench.load.Kubeload;
 import dev.cairn.bench.load.OpenLoop;
 import dev.cairn.bench.process.Members;
 import dev.cairn.bench.process.Setting;
@@ -25,6 +26,7 @@ public final class Run implements AutoCloseable {
 
     private final Path server;
     private final Path oracle;
+    private final Path kubeload;
     private final Path scratch;
     private final Plan plan;
     private @Nullable Members kept;
@@ -32,11 +34,13 @@ public final class Run implements AutoCloseable {
     /**
      * @param server the binary of the server
      * @param oracle the directory of etcd's tools and certificates
+     * @param kubeload the program that {@code bench/kubeload} builds
      * @param scratch the parent of all data directories
      */
-    public Run(Path server, Path oracle, Path scratch, Plan plan) {
+    public Run(Path server, Path oracle, Path kubeload, Path scratch, Plan plan) {
         this.server = server;
         this.oracle = oracle;
+        this.kubeload = kubeload;
         this.scratch = scratch;
         this.plan = plan;
     }
@@ -79,6 +83,10 @@ public final class Run implements AutoCloseable {
 
     Members start(Setting setting) throws IOException {
         return Members.start(setting, server, oracle.resolve("fixtures"), scratch);
+    }
+
+    Kubeload kubeload(Members members, List<String> load) throws IOException {
+        return new Kubeload(kubeload, members.reach(), load);
     }
 
     Path tool() {

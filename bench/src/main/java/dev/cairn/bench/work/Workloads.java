@@ -39,7 +39,24 @@ public final class Workloads {
     private static final Target[] TLS_TARGET = {Target.ratio(Figures.THROUGHPUT, 1.5), Target.ratio(Figures.CPU, 0.5)};
     private static final Target[] OF_THREE = {Target.ratio(Figures.THROUGHPUT, 1.8), Target.ratio(Figures.CPU, 0.4)};
 
-    private static final List<Workload> ALWAYS = List.of(
+    /** The names of the published workloads, in the order of the table. */
+    private static final List<String> HEADLINE = List.of(
+            "Kubernetes",
+            "Kubernetes, a million objects",
+            "put, 1000 clients",
+            "get, linearizable, 1000 clients",
+            "bytes written, 100,000 keys",
+            "start, empty",
+            "three members: the leader is killed",
+            "three members: the leader's machine is lost");
+
+    private static final List<Workload> GROUPED = List.of(
+            new KubernetesLoad(
+                    Heading.of("Kubernetes", Group.KUBERNETES, KubernetesLoad.allTargets()),
+                    KubernetesCluster.HEADLINE),
+            new HighestRate(
+                    Heading.of("Kubernetes, a million objects", Group.KUBERNETES, Target.ratio(HighestRate.RATE, 2.5)),
+                    new KubernetesCluster(130_000, 870_000, 0)),
             load(
                     Heading.of(
                             "put, 1 client",
@@ -196,7 +213,10 @@ public final class Workloads {
                     Requests.get(false)),
             new FailOver(
                     Heading.of("three members: the leader is killed", Group.CLUSTER, Target.ratio(FailOver.MEDIAN, 1)),
-                    6),
+                    FailOver.Loss.PROCESS,
+                    3),
+            new FailOver(
+                    Heading.of("three members: the leader's machine is lost", Group.CLUSTER), FailOver.Loss.MACHINE, 3),
             new CatchUp(
                     Heading.of(
                             "three members: one has missed 100,000 puts",
@@ -275,6 +295,7 @@ public final class Workloads {
                             Target.ratio(Restart.READ, 0.3),
                             Target.ratio(Restart.RESIDENT, 0.3)),
                     1_000_000),
+            new Memory(Heading.of("start, empty", Group.RESTART, Target.ours(Figures.START, 500)), 0, 0, List.of()),
             new Memory(
                     Heading.of(
                             "memory, empty and under load",
@@ -287,6 +308,13 @@ public final class Workloads {
 
     /** Workloads that take so long that they run only when selected by name. */
     private static final List<Workload> NAMED = List.of(
+            new Endurance(
+                    Heading.of("Kubernetes, an hour", Group.KUBERNETES, Endurance.allTargets()),
+                    KubernetesCluster.HEADLINE),
+            // 30 pods for each node, as at Kubernetes' limit of 150,000. A node renews its lease every ten seconds.
+            sizing("laptop", Setting.KUBERNETES_ONE_MEMBER, new KubernetesCluster(3, 100, 5)),
+            sizing("500 nodes", Setting.KUBERNETES, new KubernetesCluster(500, 15_000, 100)),
+            sizing("5,000 nodes", Setting.KUBERNETES, new KubernetesCluster(5_000, 150_000, 1_000)),
             new Restart(
                     Heading.of(
                             "restart with 8 million keys",
@@ -306,18 +334,27 @@ public final class Workloads {
 
     private Workloads() {}
 
-    /** The workloads that run by default. */
-    public static List<Workload> usual() {
-        return ALWAYS;
+    /** The workloads that run by default and are published. Three pairs of them take less than an hour. */
+    public static List<Workload> headline() {
+        return HEADLINE.stream().map(name -> named(name).orElseThrow()).toList();
+    }
+
+    /** The workloads that run when their group is selected. */
+    public static List<Workload> grouped() {
+        return GROUPED;
     }
 
     /** Includes the workloads that run only when selected by name. */
     public static List<Workload> all() {
-        return Stream.concat(ALWAYS.stream(), NAMED.stream()).toList();
+        return Stream.concat(GROUPED.stream(), NAMED.stream()).toList();
     }
 
     public static Optional<Workload> named(String name) {
         return all().stream().filter(workload -> workload.name().equals(name)).findFirst();
+    }
+
+    private static Sizing sizing(String name, Setting setting, KubernetesCluster size) {
+        return new Sizing(Heading.of("sizing: " + name, Group.KUBERNETES), setting, size);
     }
 
     private static ClientWorkload load(

@@ -23,7 +23,7 @@ class WorkloadsTest {
     @Test
     void shouldHaveWorksInEveryGroup() {
         for (Group group : Group.values()) {
-            assertThat(Workloads.usual()).as(group.label()).anyMatch(workload -> workload.group() == group);
+            assertThat(Workloads.grouped()).as(group.label()).anyMatch(workload -> workload.group() == group);
         }
     }
 
@@ -31,7 +31,15 @@ class WorkloadsTest {
     void shouldKeepWhatTakesLongForThoseWhoNameIt() {
         Workload large = Workloads.named("restart with 8 million keys").orElseThrow();
         assertThat(Workloads.all()).contains(large);
-        assertThat(Workloads.usual()).doesNotContain(large);
+        assertThat(Workloads.grouped()).doesNotContain(large);
+    }
+
+    @Test
+    void shouldPlanLessThanAnHourForThreePairsOfThePublishedWorkloads() {
+        double seconds = Workloads.headline().stream()
+                .mapToDouble(workload -> 2 * (workload.fillSeconds(WHOLE) + 3 * workload.seconds(WHOLE)))
+                .sum();
+        assertThat(seconds).isLessThan(3600);
     }
 
     @Test
