@@ -112,12 +112,13 @@ spec:
               containerPort: 2380
             - name: metrics
               containerPort: 2381
-          # A member that has not joined yet is alive: its first start waits for a quorum.
+          # A member is alive once it has opened its data, even while it waits for a quorum.
           startupProbe:
             httpGet:
-              path: /readyz
+              path: /livez
               port: metrics
             periodSeconds: 2
+            timeoutSeconds: 2
             failureThreshold: 150
           livenessProbe:
             httpGet:

@@ -96,6 +96,54 @@ class DeployFilesTest {
                 .isEqualTo(member.initialAdvertisePeerUrls());
     }
 
+    /** Kubernetes kills a container whose startup or liveness probe keeps failing. */
+    @Test
+    void shouldPassTheProbesOfTheStatefulSetWhileItWaitsForAQuorum() throws Exception {
+        String manifest = Files.readString(DEPLOY.resolve("kubernetes/etcd.yaml"));
+        for (Path program : List.of(Programs.real("etcd"), Programs.ours())) {
+            String metrics = "http://127.0.0.1:" + Ports.next();
+            String peer = "http://127.0.0.1:" + Ports.next();
+            String client = "http://127.0.0.1:" + Ports.next();
+            Command member = Command.start(
+                    List.of(
+                            program.toString(),
+                            "--data-dir=" + Files.createTempDirectory(directory, "data"),
+                            "--listen-client-urls=" + client,
+                            "--advertise-client-urls=" + client,
+                            "--listen-metrics-urls=" + metrics,
+                            "--listen-peer-urls=" + peer,
+                            "--initial-advertise-peer-urls=" + peer,
+                            "--initial-cluster=default=" + peer + ",absent=http://127.0.0.1:" + Ports.next()),
+                    Map.of("CAIRN_PROFILE", "small"),
+                    directory);
+            try {
+                for (String probe : List.of("startupProbe", "livenessProbe")) {
+                    Matcher path = Pattern.compile(probe + ":\\s+httpGet:\\s+path: (\\S+)\\s+port: metrics")
+                            .matcher(manifest);
+                    assertThat(path.find()).as(probe).isTrue();
+                    await(program + " " + probe)
+                            .atMost(Duration.ofSeconds(40))
+                            .ignoreExceptions()
+                            .until(() -> statusOf(metrics + path.group(1)) == 200);
+                }
+                assertThat(statusOf(metrics + "/health")).as("%s", program).isEqualTo(503);
+                assertThat(statusOf(metrics + "/metrics")).as("%s", program).isEqualTo(200);
+            } finally {
+                member.kill();
+                member.await(Duration.ofSeconds(30));
+            }
+        }
+    }
+
+    private static int statusOf(String url) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url))
+                .timeout(Duration.ofSeconds(10))
+                .build();
+        return HttpClient.newHttpClient()
+                .send(request, HttpResponse.BodyHandlers.discarding())
+                .statusCode();
+    }
+
     @Test
     void shouldUnderstandTheVariablesOfTheComposeFile() throws Exception {
         String compose = Files.readString(DEPLOY.resolve("compose/compose.yaml"));

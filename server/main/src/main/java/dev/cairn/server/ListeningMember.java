@@ -9,7 +9,9 @@ import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.net.ClientPort;
 import dev.cairn.transport.tls.PeerTls;
 import java.io.IOException;
+import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,8 +67,14 @@ public final class ListeningMember {
         return server;
     }
 
+    List<SocketAddress> clientAddresses() {
+        return clients.addresses();
+    }
+
+    /** Serves the peer URLs and the metrics URLs, which need no quorum. */
     public void servePeers() {
         peers.serve();
+        clients.serveMetrics();
         LOG.atInfo()
                 .setMessage("now serving peer/client/metrics")
                 .addKeyValue("initial-advertise-peer-urls", EtcdUrl.texts(config.initialAdvertisePeerUrls()))

@@ -64,8 +64,10 @@ public final class ClientPort {
     private static final Duration FORCED_STOP_LIMIT = Duration.ofSeconds(2);
 
     private final ServingGate gate = new ServingGate();
+    private final ServingGate metricsGate = new ServingGate();
     private final List<GrpcListener> servers = new ArrayList<>();
     private final HttpListeners http;
+    private final HttpListeners metrics;
     private final List<Path> socketFiles = new ArrayList<>();
     private final List<SocketAddress> addresses = new ArrayList<>();
     private final List<EtcdUrl> urls = new ArrayList<>();
@@ -80,6 +82,7 @@ public final class ClientPort {
         this.loops = loops;
         this.firstBytesLimit = firstBytesLimit;
         this.http = new HttpListeners(gate, loops, firstBytesLimit, config.socketReusePort());
+        this.metrics = new HttpListeners(metricsGate, loops, firstBytesLimit, config.socketReusePort());
     }
 
     /**
@@ -106,7 +109,7 @@ public final class ClientPort {
     /**
      * Binds all addresses, or none.
      *
-     * @param content called when the first call arrives, which is after {@link #serve}
+     * @param content called when the first call arrives, which is after {@link #serve} or {@link #serveMetrics}
      * @throws IOException when an address cannot be bound or TLS cannot be set up; the message names the address or the
      *     file
      */
@@ -127,12 +130,16 @@ public final class ClientPort {
             }
             for (EtcdUrl url : config.listenClientHttpUrls()) {
                 port.bindHttp(
+                        port.http,
+                        port.gate,
                         url,
                         ConnectionLimit.Use.CLIENTS,
                         new LazyHandler(() -> content.get().http()));
             }
             for (EtcdUrl url : config.listenMetricsUrls()) {
                 port.bindHttp(
+                        port.metrics,
+                        port.metricsGate,
                         url,
                         ConnectionLimit.Use.OPERATION,
                         new LazyHandler(() -> content.get().metrics()));
@@ -163,8 +170,14 @@ public final class ClientPort {
         return List.copyOf(addresses);
     }
 
-    /** Starts to serve, including connections that were accepted before. */
+    /** Starts to serve the metrics URLs only. As in etcd, probes get a response while a member waits for a quorum. */
+    public void serveMetrics() {
+        metricsGate.open();
+    }
+
+    /** Starts to serve all URLs, including connections that were accepted before. */
     public void serve() {
+        serveMetrics();
         gate.open();
         for (int i = 0; i < addresses.size(); i++) {
             LOG.atInfo()
@@ -191,7 +204,7 @@ public final class ClientPort {
         FirstBytesHandler.Protocol http1 =
                 http == null ? null : after -> Http1Handler.install(after, http, bodyBytesMax);
         ProtocolDetection beginning =
-                new ProtocolDetection(gate, firstBytesLimit, http1, front(urls, protocols(http != null)));
+                new ProtocolDetection(gate, firstBytesLimit, http1, front(gate, urls, protocols(http != null)));
         GrpcSettings settings = new GrpcSettings(
                 messageBytesMax,
                 METADATA_BYTES_MAX,
@@ -233,7 +246,8 @@ public final class ClientPort {
     }
 
     /** Returns the function that adds TLS before a connection's first handler; null for a listener without TLS. */
-    private @Nullable UnaryOperator<ChannelHandler> front(List<EtcdUrl> urls, List<String> protocols) {
+    private @Nullable UnaryOperator<ChannelHandler> front(
+            ServingGate gate, List<EtcdUrl> urls, List<String> protocols) {
         if (urls.stream().noneMatch(EtcdUrl::tls)) {
             return null;
         }
@@ -245,9 +259,11 @@ public final class ClientPort {
                 : behind -> new TlsDetector(gate, firstBytesLimit, secure, behind);
     }
 
-    private void bindHttp(EtcdUrl url, ConnectionLimit.Use use, HttpHandler handler) throws IOException {
+    private void bindHttp(
+            HttpListeners listeners, ServingGate gate, EtcdUrl url, ConnectionLimit.Use use, HttpHandler handler)
+            throws IOException {
         int bodyBytesMax = saturate(2L * messageBytesMax(config));
-        addresses.add(http.bind(url, use, handler, bodyBytesMax, front(List.of(url), List.of(HTTP1))));
+        addresses.add(listeners.bind(url, use, handler, bodyBytesMax, front(gate, List.of(url), List.of(HTTP1))));
         urls.add(url);
     }
 
@@ -280,10 +296,12 @@ public final class ClientPort {
      */
     public void stop(Duration grace, Runnable beforeCut) {
         http.stopListening();
+        metrics.stopListening();
         for (GrpcListener server : servers) {
             server.drain();
         }
         http.closeConnections(grace);
+        metrics.closeConnections(grace);
         if (!await(grace)) {
             beforeCut.run();
             await(FINAL_RESPONSES_LIMIT);
@@ -294,6 +312,7 @@ public final class ClientPort {
     /** Stops the port at once. Calls in flight get no response. */
     public void cut() {
         http.stop(Duration.ZERO);
+        metrics.stop(Duration.ZERO);
         servers.forEach(GrpcListener::drain);
         cutConnections();
     }
