@@ -1,4 +1,4 @@
-# Container image of Cairn: a Java runtime with the required modules, the distribution, and class caches that are
+# Container image of Cairn: a Java runtime with the required modules, the distribution, and a class cache that is
 # created at build time.
 #
 #   ./mvnw -q -B package -pl deploy -am -DskipTests
@@ -11,7 +11,7 @@
 
 FROM eclipse-temurin:25-jdk AS runtime
 RUN jlink --strip-debug --no-header-files --no-man-pages --compress zip-6 --output /opt/java --add-modules \
-    java.base,java.logging,java.management,java.naming,jdk.attach,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.jfr,jdk.naming.dns,jdk.unsupported \
+    java.base,java.logging,java.management,java.naming,jdk.attach,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.jfr,jdk.naming.dns,jdk.net,jdk.unsupported \
     # The start script chooses the libraries in machine code by these lines, which jlink leaves out.
     && grep -E '^(OS_ARCH|OS_NAME|LIBC)=' "$JAVA_HOME/release" >>/opt/java/release
 
@@ -28,7 +28,6 @@ ENV CAIRN_JAVA_HOME=/opt/java \
     CAIRN_GC=serial
 RUN find /opt/cairn /opt/java -exec touch -h -d '2026-01-01T00:00:00Z' {} + \
     && CAIRN_PREPARE=yes /opt/cairn/bin/etcd \
-    && CAIRN_PREPARE=yes ETCD_LISTEN_PEER_URLS=https://localhost:2380 /opt/cairn/bin/etcd \
     && test -n "$(find /opt/cairn/cache -name 'classes-*')" \
     && test -z "$(find /opt/cairn/cache -name '*.failed')" \
     && ln -s /opt/cairn/deploy/container/etcd /opt/cairn/bin/etcdutl /usr/local/bin/ \

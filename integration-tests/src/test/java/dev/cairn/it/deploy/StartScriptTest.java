@@ -38,18 +38,15 @@ class StartScriptTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
     /**
-     * A fake JVM: creates the requested cache, exits with 2 for {@code --mistake}, and otherwise prints its arguments.
+     * A fake JVM: creates the requested cache, fails at that if the file "broken" exists, and otherwise prints its arguments.
      */
     private static final String REPEATING_JAVA = """
             #!/bin/sh
             for argument; do
                 case $argument in
-                    -XX:AOTCacheOutput=*) echo classes >"${argument#*=}"; exit 0 ;;
-                    --mistake) exit 2 ;;
-                    -Dcairn.answer=*) answer=${argument#*=} ;;
+                    -XX:AOTCacheOutput=*) [ ! -e broken ] && echo classes >"${argument#*=}"; exit ;;
                 esac
             done
-            [ -z "${answer:-}" ] || exit "$answer"
             printf '%s\\n' "$0" "$@"
             """;
 
@@ -87,10 +84,14 @@ class StartScriptTest {
         // Another user must be able to read it.
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         distribution = Files.createDirectory(directory.resolve("cairn"));
-        Files.createDirectories(distribution.resolve("bin"));
         Files.createDirectories(distribution.resolve("lib"));
-        Files.copy(Programs.repository().resolve("bin/etcd"), distribution.resolve("bin/etcd"));
+        copyScripts(distribution);
         Files.writeString(distribution.resolve("lib/cairn.jar"), "");
+    }
+
+    private void copyScripts(Path to) {
+        start(Map.of(), "cp", "-R", Programs.repository().resolve("bin").toString(), to.toString())
+                .success();
     }
 
     private Path java(String name, String version) throws IOException {
@@ -157,8 +158,8 @@ class StartScriptTest {
     @Test
     void shouldTellTheVersionBeforeItIsBuilt() throws Exception {
         Path checkout = directory.resolve("checkout");
-        for (String file :
-                List.of("bin/etcd", "pom.xml", "server/config/src/main/java/dev/cairn/config/Release.java")) {
+        copyScripts(Files.createDirectory(checkout));
+        for (String file : List.of("pom.xml", "server/config/src/main/java/dev/cairn/config/Release.java")) {
             Files.createDirectories(checkout.resolve(file).getParent());
             Files.copy(Programs.repository().resolve(file), checkout.resolve(file));
         }
@@ -180,8 +181,7 @@ class StartScriptTest {
             Files.createDirectories(checkout.resolve(file).getParent());
             Files.writeString(checkout.resolve(file), "");
         }
-        Files.createDirectory(checkout.resolve("bin"));
-        Files.copy(Programs.repository().resolve("bin/etcd"), checkout.resolve("bin/etcd"));
+        copyScripts(checkout);
         try (Stream<Path> files = Files.walk(checkout)) {
             for (Path file : files.toList()) {
                 Files.setLastModifiedTime(file, FileTime.from(Instant.parse("2020-01-01T00:00:00Z")));
@@ -252,17 +252,21 @@ class StartScriptTest {
     void shouldTakeAClassCacheOnlyFromWhereNobodyElseCanWrite() throws Exception {
         String etcd = distribution.resolve("bin/etcd").toString();
         String java = java("java", "25.0.1").toString();
-        Map<String, String> variables = Map.of("CAIRN_JAVA_HOME", java);
+        Map<String, String> variables = Map.of("CAIRN_JAVA_HOME", java, "CAIRN_CACHE", "");
+        Map<String, String> prepare = Map.of("CAIRN_JAVA_HOME", java, "CAIRN_CACHE", "", "CAIRN_PREPARE", "yes");
         Path own = distribution.resolve("cache");
 
-        assertThat(start(variables, etcd, "--mistake").exit()).isEqualTo(2);
+        assertThat(start(variables, etcd).success()).contains("-Dcairn.cache.script=" + etcd);
         assertThat(caches(own)).isEmpty();
+        start(prepare, etcd).success();
         assertThat(start(variables, etcd).success()).contains("-XX:AOTCache=" + own);
         Path cache = caches(own).get(0);
 
         // A cache that other users could modify is not used, but created again.
         Files.writeString(own.resolve("classes-of-others"), "");
         Files.setPosixFilePermissions(own, PosixFilePermissions.fromString("rwxrwxr-x"));
+        assertThat(start(variables, etcd).success()).doesNotContain("AOTCache").contains("-Dcairn.cache.script=");
+        start(prepare, etcd).success();
         assertThat(start(variables, etcd).success()).contains("-XX:AOTCache=" + cache);
         assertThat(caches(own)).containsExactly(cache);
         assertThat(Files.getPosixFilePermissions(own)).isEqualTo(PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -272,8 +276,27 @@ class StartScriptTest {
         Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
         Files.move(cache, shared.resolve(cache.getFileName()));
         Command.Result refused = start(Map.of("CAIRN_JAVA_HOME", java, "CAIRN_CACHE", shared.toString()), etcd);
-        assertThat(refused.success()).doesNotContain("AOTCache");
+        assertThat(refused.success()).doesNotContain("AOTCache", "cairn.cache.script");
         assertThat(refused.err()).contains("others can write to " + shared);
+    }
+
+    @Test
+    void shouldRepeatAFailedClassCacheOnlyOnRequest() throws Exception {
+        String etcd = distribution.resolve("bin/etcd").toString();
+        Path own = directory.resolve("caches");
+        Map<String, String> variables =
+                Map.of("CAIRN_JAVA_HOME", java("java", "25.0.1").toString(), "CAIRN_CACHE", own.toString());
+        Path broken = Files.createFile(directory.resolve("broken"));
+        assertThat(start(variables, "env", "CAIRN_PREPARE=yes", etcd).err())
+                .contains("failed to create the class cache");
+        Files.delete(broken);
+        // Like a server, this keeps the standard input open.
+        Command.start(List.of("env", "CAIRN_PREPARE=background", etcd), variables, directory)
+                .await(LIMIT)
+                .success();
+        assertThat(caches(own)).singleElement().asString().endsWith(".failed");
+        assertThat(start(variables, "env", "CAIRN_PREPARE=yes", etcd).err()).contains("created the class cache");
+        assertThat(caches(own)).singleElement().asString().doesNotEndWith(".failed");
     }
 
     @Test
@@ -282,12 +305,20 @@ class StartScriptTest {
         Map<String, String> variables = Map.of(
                 "CAIRN_JAVA_HOME",
                 java("java", "25.0.1").toString(),
+                "CAIRN_CACHE",
+                "",
                 "HOME",
                 directory.resolve("home").toString());
         Path own = distribution.resolve("cache");
         assertThat(Command.start(
                                 List.of(etcd),
-                                Map.of("CAIRN_JAVA_HOME", directory + "/java", "CAIRN_PREPARE", "yes"),
+                                Map.of(
+                                        "CAIRN_JAVA_HOME",
+                                        directory + "/java",
+                                        "CAIRN_CACHE",
+                                        "",
+                                        "CAIRN_PREPARE",
+                                        "yes"),
                                 directory)
                         .input("")
                         .await(LIMIT)

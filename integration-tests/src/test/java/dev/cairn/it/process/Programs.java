@@ -31,6 +31,8 @@ public final class Programs {
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
     private static final Set<String> BUILT = new HashSet<>();
 
+    private static boolean hasClassCache;
+
     private Programs() {}
 
     /** The server under test. */
@@ -43,7 +45,19 @@ public final class Programs {
             throw new IllegalStateException(
                     "The server under test is not there: " + path + " (build it, or name another with -Dcairn.bin=)");
         }
+        if (given.isEmpty()) {
+            prepareClassCache(path);
+        }
         return path;
+    }
+
+    /** Servers of tests end too soon to create the cache, and would each start without it. */
+    private static synchronized void prepareClassCache(Path server) {
+        if (!hasClassCache) {
+            Command.run(List.of("env", "CAIRN_PREPARE=yes", server.toString()), BUILD_TIMEOUT)
+                    .success();
+            hasClassCache = true;
+        }
     }
 
     /**

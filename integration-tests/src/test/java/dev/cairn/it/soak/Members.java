@@ -2,7 +2,6 @@ package dev.cairn.it.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Network;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -92,14 +91,6 @@ final class Members implements AutoCloseable {
     }
 
     void start() {
-        // On a busy machine, creating the class cache takes longer than a start may.
-        List<String> prepare = List.of(
-                "env",
-                "CAIRN_PROFILE=",
-                "CAIRN_PREPARE=yes",
-                Programs.ours().toString(),
-                "--listen-peer-urls=https://localhost:2380");
-        Command.run(prepare, LIMIT.multipliedBy(3)).success();
         processes.stream()
                 .map(process -> CompletableFuture.runAsync(process::start, task -> new Thread(task).start()))
                 .toList()

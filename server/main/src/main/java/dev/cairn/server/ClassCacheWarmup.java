@@ -30,37 +30,28 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.grpc.stub.BlockingClientCall;
-import java.net.URI;
-import java.util.concurrent.CompletableFuture;
+import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 
 /**
  * Sends a server the requests that clients typically send first. The class cache that the server writes at its exit
- * then contains the classes for them, and the next server answers its first call sooner. {@code bin/etcd} runs it
- * against a temporary server. It writes keys, so it must not be used with any other server.
+ * then contains the classes for them, and the next server answers its first call sooner. It writes keys, so only
+ * {@link TrainingRun} may use it.
  */
-public final class ClassCacheWarmup {
+final class ClassCacheWarmup {
     private static final int SECONDS_MAX = 20;
     private static final ByteString KEY = ByteString.copyFromUtf8("rehearsal/1");
     private static final ByteString END = ByteString.copyFromUtf8("rehearsal0");
 
     private ClassCacheWarmup() {}
 
-    /** @param arguments the URL of the server, whose certificate is not verified */
-    public static void main(String[] arguments) throws StatusException, InterruptedException, SSLException {
-        // The start of a server waits for this process, so its time is limited.
-        CompletableFuture.delayedExecutor(SECONDS_MAX, TimeUnit.SECONDS)
-                .execute(() -> Runtime.getRuntime().halt(1));
-        URI url = URI.create(arguments[0]);
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(url.getHost(), url.getPort());
-        ManagedChannel channel = (url.getScheme().equals("https")
-                        ? builder.sslContext(withoutVerification())
-                        : builder.usePlaintext())
-                .build();
+    /** The certificate of the server is not verified. */
+    static void call(SocketAddress server, boolean tls) throws StatusException, InterruptedException, SSLException {
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(server);
+        ManagedChannel channel = (tls ? builder.sslContext(withoutVerification()) : builder.usePlaintext()).build();
         try {
-            writeAndRead(channel);
-            watch(channel);
+            watch(channel, writeAndRead(channel));
             useLease(channel);
             MaintenanceGrpc.newBlockingV2Stub(channel).status(StatusRequest.getDefaultInstance());
         } finally {
@@ -86,18 +77,19 @@ public final class ClassCacheWarmup {
         return RangeRequest.newBuilder().setKey(KEY).setRangeEnd(END).build();
     }
 
-    private static void writeAndRead(ManagedChannel channel) throws StatusException {
+    /** Returns the revision of its first write, to which it compacts. */
+    private static long writeAndRead(ManagedChannel channel) throws StatusException {
         KVGrpc.KVBlockingV2Stub kv = KVGrpc.newBlockingV2Stub(channel).withDeadlineAfter(SECONDS_MAX, TimeUnit.SECONDS);
-        kv.put(put());
+        long first = kv.put(put()).getHeader().getRevision();
         kv.range(RangeRequest.newBuilder().setKey(KEY).build());
         kv.range(range());
         kv.range(range().toBuilder().setSerializable(true).setKeysOnly(true).build());
-        kv.range(range().toBuilder().setLimit(1).setRevision(2).build());
+        kv.range(range().toBuilder().setLimit(1).setRevision(first).build());
         kv.txn(TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
                         .setKey(KEY)
                         .setTarget(Compare.CompareTarget.MOD)
-                        .setModRevision(2))
+                        .setModRevision(first))
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put()))
                 .addFailure(RequestOp.newBuilder().setRequestRange(range()))
                 .build());
@@ -106,18 +98,19 @@ public final class ClassCacheWarmup {
                 .build());
         kv.deleteRange(
                 DeleteRangeRequest.newBuilder().setKey(KEY).setRangeEnd(END).build());
-        kv.compact(CompactionRequest.newBuilder().setRevision(2).build());
+        kv.compact(CompactionRequest.newBuilder().setRevision(first).build());
         try {
-            kv.range(range().toBuilder().setRevision(1).build());
+            kv.range(range().toBuilder().setRevision(first - 1).build());
         } catch (StatusException compacted) {
             // Expected: this loads the classes for errors.
         }
+        return first;
     }
 
-    private static void watch(ManagedChannel channel) throws StatusException, InterruptedException {
+    private static void watch(ManagedChannel channel, long past) throws StatusException, InterruptedException {
         BlockingClientCall<WatchRequest, WatchResponse> watch =
                 WatchGrpc.newBlockingV2Stub(channel).watch();
-        for (long from : new long[] {0, 2}) {
+        for (long from : new long[] {0, past}) {
             watch.write(WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder()
                             .setKey(KEY)

@@ -52,28 +52,21 @@ public final class Main {
     /** How long a member keeps running after its removal from the cluster. */
     private static final Duration REMOVED_GRACE = Duration.ofSeconds(1);
 
-    /**
-     * Set by {@code bin/etcd} before it prepares a class cache, so that requests for help and errors in the flags are
-     * answered at once. If the configuration is valid, the process does not start a server but exits with the status
-     * given by the property.
-     */
-    private static final String ANSWER_ONLY = "cairn.answer";
-
     /** Set by {@code bin/etcd} if the output goes to a terminal. */
     private static final String TERMINAL = "cairn.terminal";
+
+    /** Completes when the member of this process serves clients. */
+    static final CompletableFuture<ListeningMember> SERVING = new CompletableFuture<>();
 
     private Main() {}
 
     public static void main(String[] arguments) throws InterruptedException {
         StartConfigurator.ownProcess();
-        Integer wouldStart = Integer.getInteger(ANSWER_ONLY);
-        if (wouldStart != null) {
-            if (arguments.length == 0 || arguments[0].startsWith("-")) {
-                answer(CommandLine.read(List.of(arguments), System.getenv()));
-            }
-            System.exit(wouldStart);
-        }
         SystemNames.forgetMisses();
+        if (arguments.length > 0 && !arguments[0].startsWith("-")) {
+            // A proxy serves until the end of the next call.
+            ClassCacheMaker.startIfRequested();
+        }
         Integer ended = Subcommand.runNamed(List.of(arguments));
         if (ended != null) {
             System.exit(ended);
@@ -201,6 +194,8 @@ public final class Main {
         if (!server.removed().isDone()) {
             member.serveClients();
             ServiceManager.announceReady(log);
+            SERVING.complete(member);
+            ClassCacheMaker.startIfRequested();
             if (hint) {
                 Logs.flush();
                 System.err.println(StartupHint.of(config));

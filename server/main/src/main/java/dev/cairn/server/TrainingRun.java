@@ -2,7 +2,6 @@ package dev.cairn.server;
 
 import dev.cairn.cluster.peer.PeerPort;
 import dev.cairn.config.CommandLine;
-import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.RequestText;
@@ -14,40 +13,78 @@ import dev.cairn.transport.tls.PeerTls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The program from which {@code bin/etcd} records the class cache. It runs two members that found a cluster, then a
- * member that is founded alone, stops, and is started again like {@link Main} does, so that the cache contains the
- * classes for all of this. Use it only with a temporary data directory.
+ * The program from which {@code bin/etcd} records the class cache. It runs two members that found a cluster, without
+ * and with TLS. Then a member is founded alone, stops, is started again by {@link Main}, and answers typical calls. The
+ * cache contains the classes for all of this.
  */
 public final class TrainingRun {
+    /** Generous, because the run may have the lowest priority on a busy machine. */
+    private static final Duration LIMIT = Duration.ofMinutes(10);
+
     private static final int PAIR_SECONDS_MAX = 20;
 
     private TrainingRun() {}
 
-    /** @param arguments the flags of a server that founds a cluster */
+    /** @param arguments a temporary directory */
     public static void main(String[] arguments) throws Exception {
         StartConfigurator.ownProcess();
-        if (CommandLine.read(List.of(arguments), System.getenv()) instanceof Outcome.Start start) {
-            boolean tls = start.config().listenPeerUrls().stream().anyMatch(EtcdUrl::tls);
+        // The threads of the members would keep the process running after a failure.
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            Runtime.getRuntime().halt(1);
+        });
+        CompletableFuture.delayedExecutor(LIMIT.toSeconds(), TimeUnit.SECONDS)
+                .execute(() -> Runtime.getRuntime().halt(1));
+        Path directory = Path.of(arguments[0]);
+        for (String scheme : List.of("http", "https")) {
             try {
-                foundPair(start.config().dataDir().resolveSibling("pair"), tls ? "https" : "http");
+                foundPair(directory.resolve(scheme), scheme);
             } catch (Exception e) {
-                // A port was taken, or the machine is busy. The cache is still useful without the classes for peer
-                // traffic.
+                // A port was taken, or the machine is busy. The cache is useful without the classes for peer traffic.
             }
-            foundAndEnd(start.config());
-            // Loads the classes for log lines about slow requests, because the first requests of a member are slow.
-            RequestText.of(InternalRaftRequest.getDefaultInstance());
         }
-        Main.main(arguments);
+        // Loads the classes for log lines about slow requests, because the first requests of a member are slow.
+        RequestText.of(InternalRaftRequest.getDefaultInstance());
+        restartAndCall(directory.resolve("single"));
+        System.exit(0);
+    }
+
+    private static void restartAndCall(Path directory) throws Exception {
+        String peerUrl = "http://127.0.0.1:0";
+        String clientUrls = "http://127.0.0.1:0,https://127.0.0.1:0";
+        List<String> flags = List.of(
+                "--name=training",
+                "--data-dir=" + directory,
+                "--snapshot-count=2",
+                "--auto-tls",
+                "--listen-client-urls=" + clientUrls,
+                "--advertise-client-urls=" + clientUrls,
+                "--listen-peer-urls=" + peerUrl,
+                "--initial-advertise-peer-urls=" + peerUrl,
+                "--initial-cluster=training=" + peerUrl);
+        ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
+        foundAndEnd(config);
+        new Thread(new FutureTask<>(() -> {
+                    Main.main(flags.toArray(String[]::new));
+                    return null;
+                }))
+                .start();
+        List<SocketAddress> addresses = Main.SERVING.join().clientAddresses();
+        for (int i = 0; i < addresses.size(); i++) {
+            ClassCacheWarmup.call(
+                    addresses.get(i), config.listenClientUrls().get(i).tls());
+        }
     }
 
     /** Loads the classes for communication between members. */

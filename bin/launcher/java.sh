@@ -1,0 +1,60 @@
+# Part of bin/etcd: finds the JDK. "find_java" sets java_home, java_version, java_full and java_platform.
+# shellcheck shell=sh
+
+# Sets "found_major", "found_full" and "found_platform" from the release file of a JDK. Running "java -version" would
+# take longer than the start of the server.
+java_release() {
+    found_major=0 found_full='' found_machine='' found_system='' found_libc=''
+    [ -x "$1/bin/java" ] && [ -r "$1/release" ] || return 1
+    while IFS= read -r line || [ -n "$line" ]; do
+        case $line in
+            JAVA_VERSION=*)
+                found_full=${line#*=}
+                found_full=${found_full#\"}
+                found_full=${found_full%\"}
+                ;;
+            OS_ARCH=*) found_machine=${line#*=} ;;
+            OS_NAME=*) found_system=${line#*=} ;;
+            LIBC=*) found_libc=${line#*=} ;;
+        esac
+    done <"$1/release"
+    found_platform=$found_machine$found_system$found_libc
+    found_major=${found_full%%[!0-9]*}
+    [ -n "$found_major" ] || found_major=0
+    # Versions before 9 begin with "1.".
+    [ "$found_major" -ge 9 ]
+}
+
+# Selects a JDK if it is newer than the selected one. The optional second argument names a tool that it must contain.
+consider() {
+    java_release "$1" || return 0
+    [ -z "${2:-}" ] || [ -x "$1/bin/$2" ] || return 0
+    if [ "$found_major" -gt "$java_version" ]; then
+        java_home=$1 java_version=$found_major java_full=$found_full java_platform=$found_platform
+    fi
+}
+
+# Selects the JDK. The optional argument names a tool that it must contain.
+find_java() {
+    java_home='' java_version=0 java_full='' java_platform=''
+    if [ -n "${CAIRN_JAVA_HOME:-}" ]; then
+        consider "$CAIRN_JAVA_HOME" "${1:-}"
+        [ "$java_version" -ge 17 ] || die "no Java 17 or later in CAIRN_JAVA_HOME=$CAIRN_JAVA_HOME"
+        return 0
+    fi
+    if [ -n "${JAVA_HOME:-}" ]; then
+        consider "$JAVA_HOME" "${1:-}"
+        [ "$java_version" -lt 17 ] || return 0
+    fi
+    for candidate in /usr/lib/jvm/* /opt/java/* /usr/java/* /opt/jdk* \
+        "${HOME:-/nonexistent}"/.sdkman/candidates/java/* /Library/Java/JavaVirtualMachines/*/Contents/Home; do
+        [ -d "$candidate" ] || continue
+        consider "$candidate" "${1:-}"
+    done
+    path_java=$(command -v java 2>/dev/null) || path_java=''
+    if [ -n "$path_java" ] && [ "$java_version" -lt 17 ]; then
+        resolve_links "$path_java"
+        consider "${resolved%/bin/java}" "${1:-}"
+    fi
+    [ "$java_version" -ge 17 ]
+}

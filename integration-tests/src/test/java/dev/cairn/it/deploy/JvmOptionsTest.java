@@ -1,0 +1,193 @@
+package dev.cairn.it.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Goal: the JVM's settings follow the limits of the machine, and the user's options override them. Method: a real JVM
+ * prints its settings and ends; {@code -XX:MaxRAM} and {@code -XX:ActiveProcessorCount} stand for the limits.
+ */
+@EnabledOnOs(OS.LINUX)
+@Timeout(180)
+class JvmOptionsTest {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final String PRINT = " -XX:+PrintFlagsFinal -XshowSettings:properties -version";
+
+    @TempDir
+    Path directory;
+
+    private Command.Result print(String variable, String options, String... launcher) {
+        Map<String, String> variables = new HashMap<>(Map.of(
+                "CAIRN_CACHE", directory.resolve("cache").toString(), "CAIRN_PROFILE", "", "CAIRN_JAVA_OPTS", PRINT));
+        variables.merge(variable, options, (print, own) -> own + print);
+        List<String> command = new ArrayList<>(List.of(launcher));
+        command.add(Programs.ours().toString());
+        return Command.start(command, variables, directory).await(LIMIT);
+    }
+
+    private static String flag(Command.Result result, String name) {
+        Matcher value = Pattern.compile(" " + name + " += (\\S*)").matcher(result.success());
+        assertThat(value.find()).as(name).isTrue();
+        return value.group(1);
+    }
+
+    private static long mebibytes(Command.Result result, String name) {
+        return Long.parseLong(flag(result, name)) >> 20;
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # memory, cores, heap, collector, highest compiler, may create the class cache
+            128m,     2,     32,   Serial,    1, false
+            256m,     2,     96,   Serial,    4, false
+            512m,     2,     128,  Serial,    4, false
+            1g,       8,     256,  Serial,    4, true
+            16g,      3,     2048, Serial,    4, true
+            16g,      4,     2048, Parallel,  4, true
+            """)
+    void shouldFollowTheLimits(String memory, int cores, long heap, String collector, String tier, boolean creates) {
+        // The path of the JDK is part of the name of a cache, so none that exists is found.
+        Command.Result result = print(
+                "CAIRN_JAVA_OPTS",
+                "-XX:MaxRAM=" + memory + " -XX:ActiveProcessorCount=" + cores,
+                "env",
+                "CAIRN_JAVA_HOME=" + System.getProperty("java.home") + "/.");
+        assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(heap);
+        assertThat(flag(result, "Use" + collector + "GC")).isEqualTo("true");
+        assertThat(flag(result, "TieredStopAtLevel")).isEqualTo(tier);
+        assertThat(result.err().contains("cairn.cache.script")).isEqualTo(creates);
+        assertThat(result.err()).doesNotContain("needs at least");
+    }
+
+    /** The file with the limit of the test's own control group is hidden by another, in a private mount namespace. */
+    @Test
+    void shouldFollowTheLimitOfItsControlGroup() throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (String line : Files.readAllLines(Path.of("/proc/self/cgroup"))) {
+            String[] fields = line.split(":", 3);
+            for (String group : List.of(fields[2], "")) {
+                if (fields[1].equals("memory")) {
+                    files.add(Path.of("/sys/fs/cgroup/memory", group, "memory.limit_in_bytes"));
+                } else if (fields[1].isEmpty()) {
+                    files.add(Path.of("/sys/fs/cgroup", group, "memory.max"));
+                }
+            }
+        }
+        files.removeIf(file -> !Files.exists(file));
+        assumeTrue(
+                !files.isEmpty()
+                        && Command.run(List.of("sh", "-c", "unshare -m true"), LIMIT)
+                                        .exit()
+                                == 0,
+                "Skipped: needs root and a control group with a memory controller");
+        Files.writeString(directory.resolve("limit"), (512 << 20) + "\n");
+        Command.Result result = print(
+                "CAIRN_JAVA_OPTS",
+                "",
+                "unshare",
+                "-m",
+                "--propagation=private",
+                "sh",
+                "-c",
+                "mount --bind limit \"$0\" && exec \"$1\"",
+                files.get(0).toString());
+        assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(128);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CAIRN_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
+    void shouldLetTheUserOverrideItsOptions(String variable) {
+        assertThat(mebibytes(print(variable, "-Xmx128m"), "MaxHeapSize")).isEqualTo(128);
+        assertThat(mebibytes(print(variable, "-Xmx128m -XX:+UseParallelGC"), "MaxHeapSize"))
+                .isEqualTo(128);
+        assertThat(mebibytes(print(variable, "-Xms3g"), "InitialHeapSize")).isEqualTo(3072);
+        assertThat(mebibytes(print(variable, "-XX:MaxRAM=8g -XX:MaxRAMPercentage=75"), "MaxHeapSize"))
+                .isEqualTo(6144);
+        assertThat(flag(print(variable, "-XX:InlineSmallCode=2000"), "InlineSmallCode"))
+                .isEqualTo("2000");
+        assertThat(print(variable, "-XX:+UseG1GC -Xlog:gc").success()).contains("Using G1");
+        assertThat(print(variable, "-XX:+UseZGC -Xlog:gc").success()).contains("Using The Z Garbage Collector");
+        assertThat(print(variable, "-Xshare:off").err()).doesNotContain("cairn.cache.script");
+    }
+
+    @Test
+    void shouldSayThatALimitIsTooSmall() {
+        Command.Result result = print("CAIRN_JAVA_OPTS", "-XX:MaxRAM=96m");
+        result.success();
+        assertThat(result.err().lines().filter(line -> line.startsWith("{")))
+                .map(line -> JsonParser.parseString(line)
+                        .getAsJsonObject()
+                        .get("msg")
+                        .getAsString())
+                .anyMatch(message -> message.contains("96 MiB") && message.contains("at least 128 MiB"));
+    }
+
+    /** Counts the memory that the kernel cannot take back, and leaves a tenth of the limit for the rest. */
+    @Test
+    void shouldServeSmallPutsIn128Mebibytes() throws Exception {
+        try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory)
+                .withVariables(
+                        Map.of("CAIRN_JAVA_OPTS", "-XX:MaxRAM=128m", "CAIRN_PROFILE", "", "CAIRN_CACHE", "off"))) {
+            server.start();
+            ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
+                    .usePlaintext()
+                    .build();
+            try {
+                Deque<Future<?>> pending = new ArrayDeque<>();
+                for (int i = 1; i <= 30_000; i++) {
+                    pending.add(KVGrpc.newFutureStub(channel)
+                            .put(PutRequest.newBuilder()
+                                    .setKey(ByteString.copyFromUtf8("key" + i % 2000))
+                                    .setValue(ByteString.copyFrom(new byte[1000]))
+                                    .build()));
+                    if (pending.size() == 100) {
+                        pending.remove().get();
+                    }
+                    if (i % 1000 == 0) {
+                        assertThat(anonymousMebibytes(server)).isLessThan(115);
+                    }
+                }
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    private static long anonymousMebibytes(ServerProcess server) throws IOException {
+        Matcher kibibytes = Pattern.compile("RssAnon:\\s+(\\d+)")
+                .matcher(Files.readString(Path.of("/proc/" + server.pid() + "/status")));
+        assertThat(kibibytes.find()).isTrue();
+        return Long.parseLong(kibibytes.group(1)) >> 10;
+    }
+}
