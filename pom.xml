@@ -30,6 +30,7 @@
     <module>support/failpoint</module>
     <module>support/files</module>
     <module>support/crypto</module>
+    <module>support/jdk</module>
     <module>support/dns</module>
     <module>support/virtual</module>
     <module>raft</module>
@@ -182,6 +183,11 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-crypto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-jdk</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
+      <artifactId>cairn-dns</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
       <artifactId>cairn-failpoint</artifactId>
     </dependency>
     <dependency>

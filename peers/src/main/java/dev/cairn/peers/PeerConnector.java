@@ -1,5 +1,8 @@
 package dev.cairn.peers;
 
+import dev.cairn.dns.Names;
+import dev.cairn.dns.SystemNames;
+import dev.cairn.dns.UnknownNameException;
 import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
@@ -30,6 +33,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -41,10 +47,15 @@ final class PeerConnector {
     private static final int HEADER_BYTES_MAX = 1 << 20;
     private static final int CHUNK_BYTES_MAX = 64 << 10;
 
+    private static final Names NAMES = new SystemNames();
+
     private final PeerNetwork network;
     private final Duration connectTimeout;
     private final Duration handshakeTimeout;
     private final RefusedCertificates refused = new RefusedCertificates();
+
+    /** The lookups under way, by host. Connections share them, so that one slow name occupies only one thread. */
+    private final Map<String, CompletableFuture<List<InetAddress>>> lookups = new ConcurrentHashMap<>();
 
     PeerConnector(PeerNetwork network, Duration connectTimeout, Duration handshakeTimeout) {
         this.network = network;
@@ -87,28 +98,51 @@ final class PeerConnector {
                     ? UnixDomainSocketAddress.of(Path.of(url.host()))
                     : new DomainSocketAddress(url.host());
             connect(loop, url, unix, List.of(path), handlers, connected);
-        } else if (NetUtil.createByteArrayFromIpAddressString(url.host()) != null) {
-            resolve(loop, url, handlers, connected);
         } else {
-            // Resolving a name may take seconds.
-            try {
-                network.blocking().execute(() -> resolve(loop, url, handlers, connected));
-            } catch (RejectedExecutionException e) {
-                connected.setFailure(e);
-            }
+            lookUp(url.host()).whenComplete((found, failure) -> {
+                if (failure != null) {
+                    connected.setFailure(failure);
+                    return;
+                }
+                List<SocketAddress> addresses = new ArrayList<>();
+                found.forEach(address -> addresses.add(new InetSocketAddress(address, url.port())));
+                try {
+                    connect(loop, url, network.tcp(), addresses, handlers, connected);
+                } catch (RuntimeException e) {
+                    connected.tryFailure(e);
+                }
+            });
         }
         return connected;
     }
 
-    private void resolve(EventLoop loop, PeerUrl url, Consumer<ChannelPipeline> handlers, Promise<Channel> connected) {
+    private CompletableFuture<List<InetAddress>> lookUp(String host) {
+        CompletableFuture<List<InetAddress>> lookup = new CompletableFuture<>();
+        if (NetUtil.createByteArrayFromIpAddressString(host) != null) {
+            resolve(host, lookup);
+            return lookup;
+        }
+        CompletableFuture<List<InetAddress>> earlier = lookups.putIfAbsent(host, lookup);
+        if (earlier != null) {
+            return earlier;
+        }
+        // Resolving a name may take seconds.
         try {
-            List<SocketAddress> addresses = new ArrayList<>();
-            for (InetAddress address : InetAddress.getAllByName(url.host())) {
-                addresses.add(new InetSocketAddress(address, url.port()));
-            }
-            connect(loop, url, network.tcp(), addresses, handlers, connected);
-        } catch (UnknownHostException e) {
-            connected.setFailure(e);
+            network.blocking().execute(() -> resolve(host, lookup));
+        } catch (RejectedExecutionException e) {
+            lookup.completeExceptionally(e);
+            lookups.remove(host, lookup);
+        }
+        return lookup;
+    }
+
+    private void resolve(String host, CompletableFuture<List<InetAddress>> lookup) {
+        try {
+            lookup.complete(NAMES.addresses(host));
+        } catch (UnknownNameException e) {
+            lookup.completeExceptionally(new UnknownHostException(e.getMessage()));
+        } finally {
+            lookups.remove(host, lookup);
         }
     }
 

@@ -60,7 +60,7 @@ class ModuleBordersTest {
             """;
 
     private static final List<String> SUPPORT =
-            List.of("threads", "gotext", "files", "json", "crypto", "dns", "failpoint");
+            List.of("threads", "gotext", "files", "json", "crypto", "jdk", "dns", "failpoint");
     private static final Map<String, Set<String>> ALLOWED = allowed();
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
@@ -154,6 +154,17 @@ class ModuleBordersTest {
     }
 
     @Test
+    void shouldLookUpHostsInOnePackage() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("dev.cairn.dns")
+                .should()
+                .callMethod(java.net.InetAddress.class, "getAllByName", String.class)
+                .because("the JVM's cache hides members that have moved")
+                .check(CLASSES);
+    }
+
+    @Test
     void shouldKeepLmdbInOnePackage() {
         noClasses()
                 .that()
@@ -238,6 +249,7 @@ class ModuleBordersTest {
                 .onlyDependOnClassesThat(resideInAnyPackage(
                                 "dev.cairn.peers..",
                                 "dev.cairn.raft.message",
+                                "dev.cairn.dns",
                                 "dev.cairn.failpoint",
                                 "io.grpc.netty.shaded.io.netty..",
                                 "com.google.protobuf",

@@ -6,6 +6,7 @@ import dev.cairn.config.GoSyntax;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
+import dev.cairn.transport.net.EndpointResolver;
 import dev.cairn.transport.tls.UpstreamTls;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -134,7 +135,7 @@ final class ClusterConnection {
         if (url.unixSocket()) {
             throw new IOException("Unix sockets are not supported: " + endpoint);
         }
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(url.host(), url.port());
+        NettyChannelBuilder builder = EndpointResolver.channelTo(url.text());
         if (!url.tls()) {
             return builder.usePlaintext().build();
         }

@@ -62,7 +62,7 @@ public final class Main {
 
     public static void main(String[] arguments) throws InterruptedException {
         StartConfigurator.ownProcess();
-        SystemNames.forgetMisses();
+        SystemNames.disableJvmCache();
         if (arguments.length > 0 && !arguments[0].startsWith("-")) {
             // A proxy serves until the end of the next call.
             ClassCacheMaker.startIfRequested();

@@ -7,13 +7,17 @@ import java.security.Security;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Looks up hosts through the machine's resolver, and queries its name servers for records that the resolver API lacks:
- * SRV records, and the names of an address as stored, without checking that they resolve back to the address. Immutable
- * and thread-safe.
+ * SRV records, and the names of an address as stored, without checking that they resolve back to the address. Bypasses
+ * the JVM's cache, so a host that moves is found at once. Immutable and thread-safe.
  */
 public final class SystemNames implements Names {
+    /** Addresses, {@code localhost}, and texts that {@link InetAddress} refuses. Their result does not change. */
+    private static final Pattern CONSTANT = Pattern.compile("(?s)[0-9.]*|localhost|.*[:\\[\\x00].*");
+
     private final String servers;
 
     /** Uses the name servers that the machine is configured with. */
@@ -30,17 +34,21 @@ public final class SystemNames implements Names {
     }
 
     /**
-     * Disables the JDK's cache of failed look-ups, so that callers that wait for a name to appear see it at once.
-     * Applies to the whole process if called before the first look-up.
+     * Disables the JVM's cache of names for the lookups that libraries make. Applies to the whole process if called
+     * before the first lookup, so an embedded member must not call it.
      */
-    public static void forgetMisses() {
+    public static void disableJvmCache() {
+        Security.setProperty("networkaddress.cache.ttl", "0");
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
     }
 
     @Override
     public List<InetAddress> addresses(String host) throws UnknownNameException {
         try {
-            return List.of(InetAddress.getAllByName(host));
+            return List.of(
+                    CONSTANT.matcher(host).matches()
+                            ? InetAddress.getAllByName(host)
+                            : UncachedResolver.addresses(host));
         } catch (UnknownHostException e) {
             throw new UnknownNameException(host, NameRecords.NO_SUCH_HOST);
         }
@@ -49,15 +57,10 @@ public final class SystemNames implements Names {
     @Override
     public List<String> hosts(InetAddress address) throws UnknownNameException {
         List<String> names = new ArrayList<>();
-        String bare = address.getHostAddress();
         try {
-            // A new object, because an address remembers the name by which it was looked up.
-            String name = InetAddress.getByAddress(address.getAddress()).getHostName();
-            if (!name.equals(bare)) {
-                names.add(name);
-            }
+            names.add(UncachedResolver.host(address));
         } catch (UnknownHostException e) {
-            throw new IllegalStateException("invalid address length", e);
+            // The name servers may still have a record.
         }
         try {
             for (String name : new NameRecords(servers).find(reversed(address), "PTR")) {
@@ -65,7 +68,7 @@ public final class SystemNames implements Names {
             }
         } catch (UnknownNameException e) {
             if (names.isEmpty()) {
-                throw new UnknownNameException(bare, NameRecords.NO_SUCH_HOST);
+                throw new UnknownNameException(address.getHostAddress(), NameRecords.NO_SUCH_HOST);
             }
         }
         return names.stream().distinct().toList();

@@ -7,10 +7,15 @@ import dev.cairn.testing.dns.NameServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.Security;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Records come from a name server of the test. Hosts come from the machine's resolver, which resolves at least
@@ -60,6 +65,38 @@ class SystemNamesTest {
         server.reverse("203.0.113.7", "one.test").reverse("203.0.113.7", "two.test");
         assertThat(names.hosts(InetAddress.getByName("203.0.113.7"))).contains("one.test", "two.test");
         assertThat(names.address("203.0.113.7")).isEqualTo(InetAddress.getByName("203.0.113.7"));
+    }
+
+    @Test
+    void shouldFollowAHostThatMoves(@TempDir Path directory) throws Exception {
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Djdk.net.hosts.file=" + directory.resolve("hosts"),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        MovingHost.class.getName(),
+                        "dns://127.0.0.1:" + server.port())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+    }
+
+    /** Runs in a JVM with a hosts file of its own, whose cache has the first address. */
+    static final class MovingHost {
+        public static void main(String[] arguments) throws Exception {
+            Security.setProperty("networkaddress.cache.ttl", "-1");
+            Path hosts = Path.of(System.getProperty("jdk.net.hosts.file"));
+            Names names = new SystemNames(arguments[0]);
+            Files.writeString(hosts, "");
+            assertThatThrownBy(() -> names.address("a.test")).isInstanceOf(UnknownNameException.class);
+            for (String address : List.of("127.0.0.2", "127.0.0.3")) {
+                Files.writeString(hosts, address + " a.test\n");
+                assertThat(names.address("a.test").getHostAddress()).isEqualTo(address);
+                assertThat(names.hosts(InetAddress.getByName(address))).containsExactly("a.test");
+                assertThat(InetAddress.getByName("a.test").getHostAddress()).isEqualTo("127.0.0.2");
+            }
+        }
     }
 
     @Test

@@ -14,6 +14,7 @@ import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.transport.net.EndpointResolver;
 import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.tls.DiscoveryTls;
 import dev.cairn.transport.tls.TlsException;
@@ -88,18 +89,18 @@ final class DiscoveryService implements AutoCloseable {
         }
         for (String endpoint : settings.endpoints()) {
             EtcdUrl url;
+            NettyChannelBuilder builder;
             try {
-                url = EtcdUrl.parse(
-                        endpoint.contains("://") || endpoint.startsWith("unix") ? endpoint : "http://" + endpoint);
+                url = EndpointResolver.url(endpoint);
+                builder = EndpointResolver.channelTo(endpoint);
             } catch (ConfigException e) {
                 throw new DiscoveryFailure(e.getMessage() == null ? e.toString() : e.getMessage(), e);
             }
-            NettyChannelBuilder builder = url.unixSocket()
-                    ? NettyChannelBuilder.forAddress(new DomainSocketAddress(url.host()))
-                            .channelType(loops.unixClient(), DomainSocketAddress.class)
-                            .overrideAuthority("localhost")
-                    : NettyChannelBuilder.forAddress(url.host(), url.port())
-                            .channelType(loops.tcpClient(), InetSocketAddress.class);
+            if (url.unixSocket()) {
+                builder.channelType(loops.unixClient(), DomainSocketAddress.class);
+            } else {
+                builder.channelType(loops.tcpClient(), InetSocketAddress.class);
+            }
             builder.eventLoopGroup(loops.group())
                     .directExecutor()
                     .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) Math.min(

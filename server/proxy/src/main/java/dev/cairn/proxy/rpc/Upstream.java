@@ -2,6 +2,7 @@ package dev.cairn.proxy.rpc;
 
 import dev.cairn.config.ConfigException;
 import dev.cairn.member.api.EtcdVersion;
+import dev.cairn.transport.net.EndpointResolver;
 import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.tls.UpstreamTls;
 import io.grpc.CallOptions;
@@ -11,7 +12,6 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.grpc.NameResolverRegistry;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
 import java.net.InetSocketAddress;
@@ -49,7 +49,7 @@ public final class Upstream implements AutoCloseable {
             "etcdserverpb.Auth/RoleGet",
             "etcdserverpb.Auth/RoleList");
 
-    private final MemberNameResolver resolver;
+    private final EndpointResolver resolver;
     private final ManagedChannel connections;
     private final Channel channel;
     private final ScheduledFuture<?> reconnects;
@@ -91,9 +91,8 @@ public final class Upstream implements AutoCloseable {
         if (settings.endpoints().isEmpty()) {
             throw new ConfigException("etcdclient: no available endpoints");
         }
-        resolver = new MemberNameResolver(settings.endpoints());
-        NameResolverRegistry.getDefaultRegistry().register(resolver);
-        NettyChannelBuilder builder = NettyChannelBuilder.forTarget(resolver.target())
+        resolver = new EndpointResolver(settings.endpoints());
+        NettyChannelBuilder builder = resolver.channel()
                 .defaultLoadBalancingPolicy("round_robin")
                 .defaultServiceConfig(retryConfig())
                 .disableServiceConfigLookUp()
@@ -172,7 +171,6 @@ public final class Upstream implements AutoCloseable {
     public void close() {
         reconnects.cancel(false);
         connections.shutdownNow();
-        NameResolverRegistry.getDefaultRegistry().deregister(resolver);
     }
 
     /** Limits the size of outgoing messages. */

@@ -1,39 +1,44 @@
-package dev.cairn.proxy.rpc;
+package dev.cairn.transport.net;
 
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
+import dev.cairn.dns.Names;
+import dev.cairn.dns.SystemNames;
+import dev.cairn.dns.UnknownNameException;
 import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
 import io.grpc.Status;
 import io.grpc.StatusOr;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
-import java.net.UnknownHostException;
+import java.net.URISyntaxException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provides the addresses of the members to gRPC, under a URI scheme of its own; the list of endpoints may change. In
- * TLS, each endpoint is verified by its own name. Thread-safe. Hosts are resolved on gRPC's offload threads, with one
- * lookup of all endpoints at a time.
+ * Provides the addresses of a list of endpoints to one gRPC channel; the list may change. Unlike gRPC's own resolver,
+ * it caches nothing and takes host names such as {@code etcd_1}. In TLS, each endpoint is verified by its own name.
+ * Thread-safe. Hosts are resolved on gRPC's offload threads, with one lookup of all endpoints at a time.
  */
-final class MemberNameResolver extends NameResolverProvider {
-    private static final Logger LOG = LoggerFactory.getLogger(MemberNameResolver.class);
-    private static final AtomicInteger NEXT = new AtomicInteger();
+public final class EndpointResolver extends NameResolverProvider {
+    private static final Logger LOG = LoggerFactory.getLogger(EndpointResolver.class);
+    private static final String SCHEME = "cairn-endpoints";
+    private static final Names NAMES = new SystemNames();
 
-    private final String scheme = "cairn-members-" + NEXT.getAndIncrement();
+    private final boolean proxied;
     private final boolean unix;
     private volatile List<String> endpoints;
     private volatile @Nullable Resolver resolver;
@@ -41,7 +46,12 @@ final class MemberNameResolver extends NameResolverProvider {
     /**
      * @throws ConfigException if an endpoint is neither host and port nor a URL, or if Unix sockets and hosts are mixed
      */
-    MemberNameResolver(List<String> endpoints) throws ConfigException {
+    public EndpointResolver(List<String> endpoints) throws ConfigException {
+        this(endpoints, false);
+    }
+
+    private EndpointResolver(List<String> endpoints, boolean proxied) throws ConfigException {
+        this.proxied = proxied;
         this.endpoints = List.copyOf(endpoints);
         boolean anyUnix = false;
         boolean anyHost = false;
@@ -56,24 +66,31 @@ final class MemberNameResolver extends NameResolverProvider {
         this.unix = anyUnix;
     }
 
-    static EtcdUrl url(String endpoint) throws ConfigException {
+    /** Returns the builder of a channel to one endpoint, through the JVM's proxy for HTTPS if it has one. */
+    public static NettyChannelBuilder channelTo(String endpoint) throws ConfigException {
+        return new EndpointResolver(List.of(endpoint), true).channel();
+    }
+
+    public static EtcdUrl url(String endpoint) throws ConfigException {
         return EtcdUrl.parse(endpoint.contains("://") || endpoint.startsWith("unix") ? endpoint : "http://" + endpoint);
     }
 
-    boolean unix() {
+    public boolean unix() {
         return unix;
     }
 
-    String target() {
-        return scheme + ":///members";
+    /** Returns the builder of the channel to these endpoints. */
+    @SuppressWarnings("deprecation") // The replacement registers the resolver for the whole JVM.
+    public NettyChannelBuilder channel() {
+        return NettyChannelBuilder.forTarget(SCHEME + ":///members").nameResolverFactory(this);
     }
 
-    List<String> endpoints() {
+    public List<String> endpoints() {
         return endpoints;
     }
 
     /** Ignores endpoints whose type (Unix socket or host) differs from the initial endpoints. */
-    void update(List<String> now) {
+    public void update(List<String> now) {
         List<String> usable = new ArrayList<>();
         for (String endpoint : now) {
             try {
@@ -110,7 +127,7 @@ final class MemberNameResolver extends NameResolverProvider {
 
     @Override
     public String getDefaultScheme() {
-        return scheme;
+        return SCHEME;
     }
 
     @Override
@@ -120,7 +137,7 @@ final class MemberNameResolver extends NameResolverProvider {
 
     @Override
     public @Nullable NameResolver newNameResolver(URI target, NameResolver.Args arguments) {
-        if (!scheme.equals(target.getScheme())) {
+        if (!SCHEME.equals(target.getScheme())) {
             return null;
         }
         Resolver made = new Resolver(arguments);
@@ -173,9 +190,7 @@ final class MemberNameResolver extends NameResolverProvider {
             for (String endpoint : endpoints) {
                 try {
                     groups.add(group(url(endpoint)));
-                } catch (UnknownHostException e) {
-                    error = "lookup " + e.getMessage() + ": no such host";
-                } catch (ConfigException e) {
+                } catch (UnknownNameException | ConfigException | IOException e) {
                     error = String.valueOf(e.getMessage());
                 }
             }
@@ -200,7 +215,7 @@ final class MemberNameResolver extends NameResolverProvider {
             }
         }
 
-        private EquivalentAddressGroup group(EtcdUrl url) throws UnknownHostException {
+        private EquivalentAddressGroup group(EtcdUrl url) throws UnknownNameException, IOException {
             if (url.unixSocket()) {
                 return new EquivalentAddressGroup(
                         new DomainSocketAddress(url.host()),
@@ -208,16 +223,33 @@ final class MemberNameResolver extends NameResolverProvider {
                                 .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, "localhost")
                                 .build());
             }
+            String authority = (url.host().indexOf(':') < 0 ? url.host() : "[" + url.host() + "]") + ":" + url.port();
+            boolean parsed = hasUriHost(authority);
+            SocketAddress proxy = proxied && parsed
+                    ? arguments.getProxyDetector().proxyFor(InetSocketAddress.createUnresolved(url.host(), url.port()))
+                    : null;
             List<SocketAddress> addresses = new ArrayList<>();
-            for (InetAddress address : InetAddress.getAllByName(url.host())) {
-                addresses.add(new InetSocketAddress(address, url.port()));
+            if (proxy != null) {
+                addresses.add(proxy);
+            } else {
+                for (InetAddress address : NAMES.addresses(url.host())) {
+                    addresses.add(new InetSocketAddress(address, url.port()));
+                }
             }
-            String host = url.host().indexOf(':') < 0 ? url.host() : "[" + url.host() + "]";
+            // If gRPC cannot split an authority, it expects a certificate for all of it.
             return new EquivalentAddressGroup(
                     addresses,
                     Attributes.newBuilder()
-                            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, host + ":" + url.port())
+                            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, parsed ? authority : url.host())
                             .build());
+        }
+
+        private static boolean hasUriHost(String authority) {
+            try {
+                return new URI("//" + authority).getHost() != null;
+            } catch (URISyntaxException e) {
+                return false;
+            }
         }
 
         @Override

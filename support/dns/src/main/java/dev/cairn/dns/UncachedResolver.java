@@ -1,0 +1,91 @@
+package dev.cairn.dns;
+
+import static java.lang.invoke.MethodType.methodType;
+
+import dev.cairn.jdk.JdkInternals;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls the resolver behind {@link InetAddress}: the system's, or the one that the application has installed. The JVM's
+ * cache is neither read nor changed. If the runtime denies access to the resolver, lookups go through the cache.
+ * Thread-safe; blocks.
+ */
+final class UncachedResolver {
+    private static final @Nullable Methods METHODS = find();
+
+    /**
+     * @param byName from a host to its addresses
+     * @param byAddress from the bytes of an address to its name
+     */
+    private record Methods(MethodHandle byName, MethodHandle byAddress) {}
+
+    private UncachedResolver() {}
+
+    /** @param host a name, not an address */
+    static InetAddress[] addresses(String host) throws UnknownHostException {
+        return METHODS == null ? InetAddress.getAllByName(host) : (InetAddress[]) call(METHODS.byName(), host);
+    }
+
+    static String host(InetAddress address) throws UnknownHostException {
+        if (METHODS != null) {
+            return (String) call(METHODS.byAddress(), address.getAddress());
+        }
+        // A new object, because an address remembers the name by which it was looked up.
+        InetAddress bare = InetAddress.getByAddress(address.getAddress());
+        String name = bare.getHostName();
+        if (name.equals(bare.getHostAddress())) {
+            throw new UnknownHostException(name);
+        }
+        return name;
+    }
+
+    private static Object call(MethodHandle method, Object argument) throws UnknownHostException {
+        try {
+            return method.invoke(argument);
+        } catch (UnknownHostException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            // As InetAddress treats the failures of an application's resolver.
+            throw (UnknownHostException) new UnknownHostException(e.getMessage()).initCause(e);
+        }
+    }
+
+    private static @Nullable Methods find() {
+        try {
+            MethodHandles.Lookup lookup = JdkInternals.lookup();
+            return Runtime.version().feature() == 17 ? ofNameService(lookup) : ofResolver(lookup);
+        } catch (ReflectiveOperationException | SecurityException e) {
+            return null;
+        }
+    }
+
+    private static Methods ofNameService(MethodHandles.Lookup lookup) throws ReflectiveOperationException {
+        Class<?> service = Class.forName("java.net.InetAddress$NameService");
+        return new Methods(
+                MethodHandles.collectArguments(
+                        lookup.findVirtual(service, "lookupAllHostAddr", methodType(InetAddress[].class, String.class)),
+                        0,
+                        lookup.findStaticGetter(InetAddress.class, "nameService", service)),
+                MethodHandles.collectArguments(
+                        lookup.findVirtual(service, "getHostByAddr", methodType(String.class, byte[].class)),
+                        0,
+                        lookup.findStaticGetter(InetAddress.class, "nameService", service)));
+    }
+
+    private static Methods ofResolver(MethodHandles.Lookup lookup) throws ReflectiveOperationException {
+        Class<?> resolver = Class.forName("java.net.spi.InetAddressResolver");
+        return new Methods(
+                lookup.findStatic(
+                        InetAddress.class,
+                        "getAddressesFromNameService",
+                        methodType(InetAddress[].class, String.class)),
+                MethodHandles.collectArguments(
+                        lookup.findVirtual(resolver, "lookupByAddress", methodType(String.class, byte[].class)),
+                        0,
+                        lookup.findStatic(InetAddress.class, "resolver", methodType(resolver))));
+    }
+}
