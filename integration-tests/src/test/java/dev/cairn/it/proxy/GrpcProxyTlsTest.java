@@ -6,6 +6,10 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
+import dev.cairn.testing.tls.TlsClient;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** TLS on both sides of our gRPC proxy, and the error messages for invalid TLS settings. */
 @Timeout(180)
 class GrpcProxyTlsTest {
+    private final Authority authority = new Authority();
+
     @TempDir
     Path directory;
 
@@ -27,11 +33,11 @@ class GrpcProxyTlsTest {
 
     /** A server that requires client certificates, together with the certificate files. */
     private ServerProcess secured() throws Exception {
-        Authority authority = new Authority();
         authority.write(file("ca.pem"));
         Authority.write(authority.issue("server", "127.0.0.1"), file("server.pem"), file("server.key"));
         Authority.write(authority.issue("client", "127.0.0.1"), file("client.pem"), file("client.key"));
         Authority.write(authority.nameless(), file("proxy.pem"), file("proxy.key"));
+        authority.writeRevocations(file("crl"));
         new Authority().write(file("other-ca.pem"));
         ServerProcess server = ServerProcess.prepare(Programs.ours(), directory).reserve();
         String url = "https://" + server.target();
@@ -59,6 +65,7 @@ class GrpcProxyTlsTest {
                         "--cert=" + file("proxy.pem"),
                         "--key=" + file("proxy.key"),
                         "--trusted-ca-file=" + file("ca.pem"),
+                        "--client-crl-file=" + file("crl"),
                         "--cert-file=" + file("server.pem"),
                         "--key-file=" + file("server.key"))) {
             String[] secure = {
@@ -76,6 +83,21 @@ class GrpcProxyTlsTest {
                             .exit())
                     .as("a client without a certificate")
                     .isNotZero();
+            assertChecksResumedSessions(URI.create("//" + proxy.target()).getPort());
+        }
+    }
+
+    /** The certificate is revoked between the start of a connection and its handshake. */
+    private void assertChecksResumedSessions(int port) throws IOException {
+        for (String version : List.of("TLSv1.2", "TLSv1.3")) {
+            Authority.Issued alice = authority.client("alice");
+            TlsClient client = new TlsClient(alice, version, "etcd_1");
+            try (Socket waiting = new Socket("127.0.0.1", port)) {
+                assertThat(client.request(port)).isEqualTo(TlsClient.Outcome.FULL_HANDSHAKE);
+                assertThat(client.request(port)).isEqualTo(TlsClient.Outcome.RESUMED);
+                authority.writeRevocations(file("crl"), alice);
+                assertThat(client.request(waiting)).isEqualTo(TlsClient.Outcome.REFUSED);
+            }
         }
     }
 
@@ -125,7 +147,6 @@ class GrpcProxyTlsTest {
 
     @Test
     void shouldRefuseACertificateThatNamesAUser() throws Exception {
-        Authority authority = new Authority();
         Authority.write(authority.issue("root"), file("named.pem"), file("named.key"));
         for (Path program : List.of(Programs.real("etcd"), Programs.ours())) {
             Command.Result result = Command.start(

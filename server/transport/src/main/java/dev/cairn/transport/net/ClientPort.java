@@ -251,9 +251,13 @@ public final class ClientPort {
         if (urls.stream().noneMatch(EtcdUrl::tls)) {
             return null;
         }
-        TlsEngines engines = new TlsEngines(Objects.requireNonNull(tls, "missing TLS settings"), protocols);
-        UnaryOperator<ChannelHandler> secure =
-                behind -> new TlsHandshakeGate(gate, engines, loops.handshakes(), behind);
+        TlsHandshakeGate.Listener listener = new TlsHandshakeGate.Listener(
+                Objects.requireNonNull(tls, "missing TLS settings"),
+                protocols,
+                null,
+                loops,
+                new TlsRejectionLog("client"));
+        UnaryOperator<ChannelHandler> secure = behind -> new TlsHandshakeGate(gate, listener, behind);
         return urls.stream().allMatch(EtcdUrl::tls)
                 ? secure
                 : behind -> new TlsDetector(gate, firstBytesLimit, secure, behind);

@@ -114,11 +114,8 @@ public final class HttpListeners {
                 ? null
                 : next -> new TlsHandshakeGate(
                         handshakes,
-                        new TlsEngines(tls, List.of("http/1.1")),
-                        loops.handshakes(),
-                        next,
-                        PEERS,
-                        addresses == null ? null : new AddressGate(addresses, loops.lookups(), PEERS));
+                        new TlsHandshakeGate.Listener(tls, List.of("http/1.1"), addresses, loops, PEERS),
+                        next);
         return bind(
                 url, ConnectionLimit.Use.OPERATION, handler, bodyBytesMax, front, inParts, founding ? FOUNDING : null);
     }

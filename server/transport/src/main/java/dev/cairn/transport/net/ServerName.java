@@ -2,9 +2,15 @@ package dev.cairn.transport.net;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLEngine;
 
-/** Checks the host name in a TLS client's first message (RFC 6066). Stateless. */
+/**
+ * The host name in a TLS client's first message (RFC 6066). The server has no use for it, but the JDK's engine fails
+ * the handshake if it is not strictly valid, as with an underscore or a trailing dot. Stateless.
+ */
 final class ServerName {
     /** How Java's TLS implementation handles the host name. */
     enum Kind {
@@ -15,7 +21,7 @@ final class ServerName {
          * these.
          */
         USUAL,
-        /** A host name that Java rejects, such as {@code etcd_1}. */
+        /** A host name that Java rejects, such as {@code etcd_1}, or a message that continues in another record. */
         ODD
     }
 
@@ -27,6 +33,9 @@ final class ServerName {
     private static final int VERSION_AND_RANDOM_BYTES = 34;
     private static final int SERVER_NAME = 0;
     private static final int HOST_NAME = 0;
+
+    /** A type of extension that is reserved to be ignored (RFC 8701). */
+    private static final int IGNORED = 0xfafa;
 
     private ServerName() {}
 
@@ -43,33 +52,53 @@ final class ServerName {
         if (in.readableBytes() < RECORD_HEAD_BYTES + length) {
             return Kind.UNKNOWN;
         }
+        ByteBuf record = in.slice(start + RECORD_HEAD_BYTES, length);
         try {
-            return isOdd(in.slice(start + RECORD_HEAD_BYTES, length)) ? Kind.ODD : Kind.USUAL;
+            return record.getByte(0) == CLIENT_HELLO && findOdd(record.skipBytes(MESSAGE_HEAD_BYTES)) >= 0
+                    ? Kind.ODD
+                    : Kind.USUAL;
         } catch (IndexOutOfBoundsException e) {
-            // The message is malformed, or longer than a record.
-            return Kind.USUAL;
+            return Kind.ODD;
         }
     }
 
-    private static boolean isOdd(ByteBuf hello) {
-        if (hello.getByte(0) != CLIENT_HELLO) {
-            return false;
+    /** Makes the engine ignore a host name that it would reject. Call it just before each delegated task. */
+    static void hideOdd(SSLEngine engine) {
+        ByteBuffer pending = PendingHello.of(engine);
+        if (pending == null) {
+            return;
         }
-        hello.skipBytes(MESSAGE_HEAD_BYTES + VERSION_AND_RANDOM_BYTES);
+        ByteBuf hello = Unpooled.wrappedBuffer(pending);
+        try {
+            int extension = findOdd(hello);
+            if (extension >= 0) {
+                hello.setShort(extension, IGNORED);
+            }
+        } catch (IndexOutOfBoundsException e) {
+            // The message has no extensions, or is malformed. The engine decides.
+        }
+    }
+
+    /** Reads the body of a ClientHello; returns the index of the extension with a rejected host name, or -1. */
+    private static int findOdd(ByteBuf hello) {
+        hello.skipBytes(VERSION_AND_RANDOM_BYTES);
+        // The session ID, the cipher suites, the compression methods, and the length of the extensions.
         hello.skipBytes(hello.readUnsignedByte());
         hello.skipBytes(hello.readUnsignedShort());
         hello.skipBytes(hello.readUnsignedByte());
-        ByteBuf extensions = hello.readSlice(hello.readUnsignedShort());
-        while (extensions.isReadable()) {
-            int type = extensions.readUnsignedShort();
-            ByteBuf extension = extensions.readSlice(extensions.readUnsignedShort());
+        int end = hello.readUnsignedShort() + hello.readerIndex();
+        while (hello.readerIndex() < end) {
+            int index = hello.readerIndex();
+            int type = hello.readUnsignedShort();
+            ByteBuf extension = hello.readSlice(hello.readUnsignedShort());
             if (type == SERVER_NAME) {
                 extension.skipBytes(2);
-                return extension.readByte() == HOST_NAME
+                boolean odd = extension.readByte() == HOST_NAME
                         && !isAccepted(ByteBufUtil.getBytes(extension.readSlice(extension.readUnsignedShort())));
+                return odd ? index : -1;
             }
         }
-        return false;
+        return -1;
     }
 
     private static boolean isAccepted(byte[] name) {

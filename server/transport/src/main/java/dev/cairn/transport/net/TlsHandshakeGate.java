@@ -1,6 +1,8 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.crypto.PeerCertificate;
+import dev.cairn.transport.tls.CertificateAddress;
+import dev.cairn.transport.tls.ServerTls;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -11,8 +13,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -28,72 +28,63 @@ final class TlsHandshakeGate extends GatedDecoder {
     /** The same as etcd's: a connection whose handshake takes longer is closed. */
     private static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(10);
 
-    private final TlsEngines engines;
+    /**
+     * The TLS of one listener. Immutable.
+     *
+     * @param protocols the ALPN names of the listener's protocols, the preferred one first
+     * @param addresses checks certificates against the client's address; null for no check
+     */
+    record Listener(
+            ServerTls tls,
+            List<String> protocols,
+            @Nullable CertificateAddress addresses,
+            EventLoops loops,
+            TlsRejectionLog refusals) {}
+
+    private final Listener listener;
     private final Executor handshakes;
-    private final ChannelHandler next;
     private final TlsRejectionLog refusals;
-    private final @Nullable ChannelHandler admission;
-
-    /** The engine, until the client's host name is known. */
-    private @Nullable SSLEngine usual;
-
+    private final ChannelHandler next;
+    private @Nullable SSLEngine prepared;
     private long begunNanos;
 
     /** @param next handles the decrypted bytes */
-    TlsHandshakeGate(ServingGate gate, TlsEngines engines, Executor handshakes, ChannelHandler next) {
-        this(gate, engines, handshakes, next, new TlsRejectionLog("client"), null);
-    }
-
-    /**
-     * @param admission a handler between TLS and {@code next} that blocks the connection until it is accepted; null for
-     *     none
-     */
-    TlsHandshakeGate(
-            ServingGate gate,
-            TlsEngines engines,
-            Executor handshakes,
-            ChannelHandler next,
-            TlsRejectionLog refusals,
-            @Nullable ChannelHandler admission) {
+    TlsHandshakeGate(ServingGate gate, Listener listener, ChannelHandler next) {
         super(gate, HANDSHAKE_LIMIT);
-        this.refusals = refusals;
-        this.admission = admission;
-        this.engines = engines;
-        this.handshakes = handshakes;
+        this.listener = listener;
+        this.handshakes = listener.loops().handshakes();
+        this.refusals = listener.refusals();
         this.next = next;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         ctx.pipeline().addAfter(ctx.name(), null, next);
-        if (admission != null) {
-            ctx.pipeline().addAfter(ctx.name(), null, admission);
+        if (listener.tls().requiresCertificates()) {
+            ctx.pipeline()
+                    .addAfter(
+                            ctx.name(),
+                            null,
+                            new CertificateGate(listener.tls(), listener.addresses(), listener.loops(), refusals));
         }
         ctx.channel().config().setAutoRead(false);
-        gate.whenOpen(() -> prepare(ctx, engines::usual, this::listen));
+        gate.whenOpen(() -> prepare(ctx));
     }
 
-    private void prepare(
-            ChannelHandlerContext ctx, Supplier<SSLEngine> maker, BiConsumer<ChannelHandlerContext, SSLEngine> then) {
+    private void prepare(ChannelHandlerContext ctx) {
         try {
             handshakes.execute(() -> {
-                SSLEngine engine = maker.get();
+                SSLEngine engine = listener.tls().engine(listener.protocols());
                 ctx.executor().execute(() -> {
-                    if (!ctx.isRemoved() && ctx.channel().isOpen()) {
-                        then.accept(ctx, engine);
-                    }
+                    prepared = engine;
+                    begunNanos = System.nanoTime();
+                    begin(ctx);
                 });
             });
         } catch (RejectedExecutionException e) {
             // The queue for handshakes is full. The client will try again.
             ctx.close();
         }
-    }
-
-    private void listen(ChannelHandlerContext ctx, SSLEngine engine) {
-        usual = engine;
-        begunNanos = System.nanoTime();
-        begin(ctx);
     }
 
     @Override
@@ -104,7 +95,7 @@ final class TlsHandshakeGate extends GatedDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-        SSLEngine engine = usual;
+        SSLEngine engine = prepared;
         if (engine == null) {
             // The next handler may have switched reading on when the gate opened. Reading stays off until the engine is
             // ready.
@@ -115,17 +106,21 @@ final class TlsHandshakeGate extends GatedDecoder {
             case UNKNOWN -> {
                 // Wait for more bytes.
             }
-            case USUAL -> install(ctx, engine);
-            case ODD -> {
-                usual = null;
-                ctx.channel().config().setAutoRead(false);
-                prepare(ctx, engines::forOddName, this::install);
-            }
+            case USUAL -> install(ctx, engine, handshakes);
+            case ODD ->
+                install(
+                        ctx,
+                        engine,
+                        task -> handshakes.execute(() -> {
+                            ServerName.hideOdd(engine);
+                            task.run();
+                        }));
         }
     }
 
-    private void install(ChannelHandlerContext ctx, SSLEngine engine) {
-        SslHandler tls = new SslHandler(engine, false, handshakes) {
+    /** @param tasks runs the delegated tasks of the engine */
+    private void install(ChannelHandlerContext ctx, SSLEngine engine, Executor tasks) {
+        SslHandler tls = new SslHandler(engine, false, tasks) {
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
                 if (handshakeFuture().isSuccess()) {

@@ -1,6 +1,5 @@
 package dev.cairn.transport.tls;
 
-import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertPathBuilder;
@@ -26,21 +25,20 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The authorities of a CA bundle. Checks whether a certificate chain leads to one of them. Immutable.
+ * The authorities of a CA bundle or of the runtime. Checks whether a certificate chain leads to one of them. Immutable.
  *
  * <p>The rules are those of Go's verifier. Only the extended key usage restricts what a certificate may be used for,
  * and it also applies to the certificates of its issuers; the key usage only matters for issuers. The runtime's own
- * trust manager would reject certificates without {@code digitalSignature}, which many tutorials create. This class
- * does not check names or revocations; its callers do.
+ * trust manager would reject certificates without {@code digitalSignature}, which many tutorials create, and host
+ * names with an underscore. This class does not check names or revocations; its callers do.
  */
-final class Authorities extends X509ExtendedTrustManager {
+final class Authorities {
     private static final String UNKNOWN_AUTHORITY = "x509: certificate signed by unknown authority";
     private static final String FOR_CLIENTS = "1.3.6.1.5.5.7.3.2";
     private static final String FOR_SERVERS = "1.3.6.1.5.5.7.3.1";
@@ -60,18 +58,18 @@ final class Authorities extends X509ExtendedTrustManager {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** @param bundle null for the authorities that the runtime trusts, with the runtime's own rules */
-    static X509ExtendedTrustManager of(@Nullable TlsFile bundle) throws TlsException {
-        return bundle == null ? ofRuntime() : new Authorities(new LinkedHashSet<>(Certificates.in(bundle)));
+    /** @param bundle null for the authorities that the runtime trusts */
+    static Authorities of(@Nullable TlsFile bundle) throws TlsException {
+        return new Authorities(new LinkedHashSet<>(bundle == null ? ofRuntime() : Certificates.in(bundle)));
     }
 
-    private static X509ExtendedTrustManager ofRuntime() throws TlsException {
+    private static List<X509Certificate> ofRuntime() throws TlsException {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
             factory.init((KeyStore) null);
             for (TrustManager manager : factory.getTrustManagers()) {
-                if (manager instanceof X509ExtendedTrustManager extended) {
-                    return extended;
+                if (manager instanceof X509TrustManager runtime) {
+                    return List.of(runtime.getAcceptedIssuers());
                 }
             }
         } catch (GeneralSecurityException e) {
@@ -86,7 +84,20 @@ final class Authorities extends X509ExtendedTrustManager {
                 && (usage == null || usage[CERTIFICATE_SIGN]);
     }
 
-    private void check(X509Certificate[] chain, String use) throws CertificateException {
+    /** Returns the path from the client's certificate to its authority. */
+    List<X509Certificate> checkClient(X509Certificate[] chain) throws CertificateException {
+        return check(chain, FOR_CLIENTS);
+    }
+
+    void checkServer(X509Certificate[] chain) throws CertificateException {
+        check(chain, FOR_SERVERS);
+    }
+
+    X509Certificate[] certificates() {
+        return trusted.toArray(X509Certificate[]::new);
+    }
+
+    private List<X509Certificate> check(X509Certificate[] chain, String use) throws CertificateException {
         List<X509Certificate> path;
         try {
             path = trusted.contains(chain[0]) ? List.of(chain[0]) : path(chain);
@@ -107,6 +118,7 @@ final class Authorities extends X509ExtendedTrustManager {
                 throw new CertificateException("x509: cannot verify signature: insecure algorithm " + algorithm);
             }
         }
+        return path;
     }
 
     /**
@@ -158,44 +170,5 @@ final class Authorities extends X509ExtendedTrustManager {
         path.forEach(certificate -> joined.add((X509Certificate) certificate));
         joined.add(authority.getTrustedCert());
         return joined;
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
-            throws CertificateException {
-        check(chain, FOR_CLIENTS);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
-            throws CertificateException {
-        check(chain, FOR_CLIENTS);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, FOR_CLIENTS);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
-            throws CertificateException {
-        check(chain, FOR_SERVERS);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
-            throws CertificateException {
-        check(chain, FOR_SERVERS);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, FOR_SERVERS);
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-        return trusted.toArray(X509Certificate[]::new);
     }
 }

@@ -4,7 +4,7 @@ import java.net.Socket;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.function.Consumer;
+import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -17,38 +17,27 @@ import org.jspecify.annotations.Nullable;
  * configured, contain one of them. A verifier accepts either clients or servers. Thread-safe.
  */
 final class CertificateVerifier extends X509ExtendedTrustManager {
-    private final X509ExtendedTrustManager authorities;
+    private final Authorities authorities;
     private final Revocations revoked;
     private final AllowedNames allowed;
-    private final Consumer<X509Certificate[]> onAccepted;
 
     /** Null in a verifier of clients. */
     private final @Nullable Supplier<@Nullable String> serverName;
 
     private CertificateVerifier(
-            X509ExtendedTrustManager authorities,
+            Authorities authorities,
             Revocations revoked,
             AllowedNames allowed,
-            Consumer<X509Certificate[]> onAccepted,
             @Nullable Supplier<@Nullable String> serverName) {
-        this.onAccepted = onAccepted;
         this.authorities = authorities;
         this.revoked = revoked;
         this.allowed = allowed;
         this.serverName = serverName;
     }
 
-    /**
-     * For listeners. The certificates must be issued for clients and not be revoked.
-     *
-     * @param onAccepted receives the chain of each accepted client
-     */
-    static CertificateVerifier ofClients(
-            X509ExtendedTrustManager authorities,
-            Revocations revoked,
-            AllowedNames allowed,
-            Consumer<X509Certificate[]> onAccepted) {
-        return new CertificateVerifier(authorities, revoked, allowed, onAccepted, null);
+    /** For listeners. The certificates must be issued for clients and not be revoked. */
+    static CertificateVerifier ofClients(Authorities authorities, Revocations revoked, AllowedNames allowed) {
+        return new CertificateVerifier(authorities, revoked, allowed, null);
     }
 
     /**
@@ -57,15 +46,15 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
      * @param expectedName called for each connection; returns null to check the dialled host
      */
     static CertificateVerifier ofServers(
-            X509ExtendedTrustManager authorities, AllowedNames allowed, Supplier<@Nullable String> expectedName) {
-        return new CertificateVerifier(authorities, Revocations.none(), allowed, chain -> {}, expectedName);
+            Authorities authorities, AllowedNames allowed, Supplier<@Nullable String> expectedName) {
+        return new CertificateVerifier(authorities, Revocations.none(), allowed, expectedName);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
         String host = isIdentified(engine.getSSLParameters()) ? engine.getPeerHost() : null;
-        checkServer(chain, authType, host, () -> authorities.checkServerTrusted(chain, authType, engine));
+        checkServer(chain, host);
     }
 
     @Override
@@ -74,12 +63,12 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
         String host = socket instanceof SSLSocket secured && isIdentified(secured.getSSLParameters())
                 ? secured.getHandshakeSession().getPeerHost()
                 : null;
-        checkServer(chain, authType, host, () -> authorities.checkServerTrusted(chain, authType, socket));
+        checkServer(chain, host);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        checkServer(chain, authType, null, () -> authorities.checkServerTrusted(chain, authType));
+        checkServer(chain, null);
     }
 
     /** Whether the connection requires a certificate for the dialled host. */
@@ -88,25 +77,13 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
         return algorithm != null && !algorithm.isEmpty();
     }
 
-    /** The check of a chain by the authorities. Those of the runtime also take the connection into account. */
-    @FunctionalInterface
-    private interface ChainCheck {
-        void run() throws CertificateException;
-    }
-
     /** @param host the dialled host; null to accept any */
-    private void checkServer(X509Certificate[] chain, String authType, @Nullable String host, ChainCheck forDialledHost)
-            throws CertificateException {
+    private void checkServer(X509Certificate[] chain, @Nullable String host) throws CertificateException {
         if (serverName == null) {
             throw new CertificateException("only client certificates can be verified");
         }
+        authorities.checkServer(chain);
         String name = serverName.get();
-        if (name == null) {
-            forDialledHost.run();
-        } else {
-            // Called without the connection, so that the dialled host is not checked.
-            authorities.checkServerTrusted(chain, authType);
-        }
         String wanted = name == null ? host : name;
         if (wanted != null) {
             HostNames.check(chain[0], wanted);
@@ -117,25 +94,26 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        checkClient(chain, () -> authorities.checkClientTrusted(chain, authType, engine));
+        checkClient(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        checkClient(chain, () -> authorities.checkClientTrusted(chain, authType, socket));
+        checkClient(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        checkClient(chain, () -> authorities.checkClientTrusted(chain, authType));
+        checkClient(chain);
     }
 
-    private void checkClient(X509Certificate[] chain, ChainCheck byAuthorities) throws CertificateException {
+    /** Returns the path from the client's certificate to its authority. */
+    List<X509Certificate> checkClient(X509Certificate[] chain) throws CertificateException {
         if (serverName != null) {
             throw new CertificateException("only server certificates can be verified");
         }
-        byAuthorities.run();
+        List<X509Certificate> path = authorities.checkClient(chain);
         for (X509Certificate certificate : chain) {
             if (revoked.contains(certificate)) {
                 throw new CertificateException(
@@ -145,11 +123,11 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
             }
         }
         allowed.check(chain[0]);
-        onAccepted.accept(chain);
+        return path;
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return authorities.getAcceptedIssuers();
+        return authorities.certificates();
     }
 }

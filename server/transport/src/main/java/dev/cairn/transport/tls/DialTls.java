@@ -131,6 +131,8 @@ final class DialTls {
         try {
             SSLContext made = SSLContext.getInstance("TLS");
             made.init(identity, verifies ? trust(files) : new TrustManager[] {new TrustAllManager()}, null);
+            // A resumed session is not verified, so sessions end as early as the JDK allows. etcd resumes none.
+            made.getClientSessionContext().setSessionTimeout(1);
             return made;
         } catch (GeneralSecurityException e) {
             throw new TlsException("failed to set up TLS: " + e.getMessage(), e);

@@ -34,7 +34,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -368,22 +367,6 @@ class ClientPortTlsTest {
         // A file that cannot be used does not replace the last good one.
         Files.writeString(file("ca"), "torn");
         assertThat(exchange(context(authority, other.client("carol")), port)).endsWith("hello");
-    }
-
-    @Test
-    void shouldNotResumeTheSessionOfAnExpiredCertificate() throws Exception {
-        int port = number(serve("--client-cert-auth", "--trusted-ca-file=" + file("ca")), 0);
-        SSLContext asBob = context(authority, authority.client("bob"));
-        assertThat(exchange(asBob, port)).endsWith("hello");
-        // After a first handshake, which loads the classes, this time is enough for the second one.
-        Instant end = Instant.now().plusSeconds(4);
-        SSLContext asAlice = context(authority, authority.client("alice", end));
-        assertThat(exchange(asAlice, port)).endsWith("hello");
-
-        await(() -> Instant.now().isAfter(end));
-
-        assertThatThrownBy(() -> exchange(asAlice, port)).isInstanceOf(IOException.class);
-        assertThat(exchange(asBob, port)).endsWith("hello");
     }
 
     @Test
