@@ -1,0 +1,264 @@
+package dev.cairn.it.kubernetes;
+
+import static java.util.stream.Collectors.joining;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.cairn.it.parallel.Parallel;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.tls.Authority;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.jspecify.annotations.Nullable;
+import org.opentest4j.TestAbortedException;
+
+/**
+ * A kube-apiserver and the cluster that stores its objects, with mutual TLS on all connections. All processes run in a
+ * {@link LoopbackNamespace}, so tests reach them through {@link #api} and {@link #etcdctl}. If kube-apiserver is not on
+ * the PATH, the test is skipped with a message. Confined to one thread.
+ */
+public final class ControlPlane implements AutoCloseable {
+    private static final String HOST = "127.0.0.1";
+
+    /** Free in a new namespace. */
+    private static final int API_PORT = 6443;
+
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+    private static final int LOG_CHARACTERS_MAX = 10_000;
+
+    private final Path directory;
+    private final LoopbackNamespace namespace;
+    private final List<ServerProcess> members = new ArrayList<>();
+    private @Nullable Process apiServer;
+
+    private ControlPlane(Path directory, LoopbackNamespace namespace) {
+        this.directory = directory;
+        this.namespace = namespace;
+    }
+
+    /**
+     * Starts a member of each of the given servers and then kube-apiserver, and returns when that is ready.
+     *
+     * @param flags additional flags for kube-apiserver
+     */
+    public static ControlPlane start(Path directory, List<Path> servers, String... flags) throws IOException {
+        Path program = kubeApiServer();
+        ControlPlane plane = new ControlPlane(directory, LoopbackNamespace.create());
+        try {
+            plane.writeCertificates();
+            plane.startMembers(servers);
+            plane.startApiServer(program, flags);
+            return plane;
+        } catch (IOException | RuntimeException | AssertionError e) {
+            plane.close();
+            throw e;
+        }
+    }
+
+    private static Path kubeApiServer() {
+        return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+                .map(folder -> Path.of(folder, "kube-apiserver"))
+                .filter(Files::isExecutable)
+                .findFirst()
+                .orElseThrow(() -> new TestAbortedException(
+                        "Skipped: kube-apiserver is not on the PATH; conda-forge has it in kubernetes-server"));
+    }
+
+    /** As with kubeadm, the members and the API server have separate authorities. */
+    private void writeCertificates() throws IOException {
+        Authority storage = new Authority("etcd-ca");
+        storage.write(directory.resolve("etcd-ca.crt"));
+        write("member", storage.issue("RSA", Authority.Use.ANY, "member", HOST));
+        write("etcd-client", storage.issue("RSA", Authority.Use.CLIENT, "kube-apiserver-etcd-client"));
+        Authority kubernetes = new Authority("kubernetes");
+        kubernetes.write(directory.resolve("ca.crt"));
+        write("apiserver", kubernetes.server("EC", HOST));
+        write("admin", kubernetes.client(new X500Name("O=system:masters,CN=admin")));
+        write("accounts", kubernetes.issue("RSA", Authority.Use.ANY, "accounts"));
+    }
+
+    private void write(String name, Authority.Issued issued) throws IOException {
+        Authority.write(issued, directory.resolve(name + ".crt"), directory.resolve(name + ".key"));
+    }
+
+    private String file(String name) {
+        return directory.resolve(name).toString();
+    }
+
+    private void startMembers(List<Path> servers) {
+        for (Path server : servers) {
+            members.add(ServerProcess.prepare(server, directory.resolve("m" + members.size()))
+                    .through(namespace.command().toArray(String[]::new))
+                    .withPeerTls(List.of(
+                            "--peer-cert-file=" + file("member.crt"),
+                            "--peer-key-file=" + file("member.key"),
+                            "--peer-trusted-ca-file=" + file("etcd-ca.crt"),
+                            "--peer-client-cert-auth"))
+                    .reserve());
+        }
+        String cluster = IntStream.range(0, members.size())
+                .mapToObj(i -> "m" + i + "=" + members.get(i).peerUrl())
+                .collect(joining(","));
+        for (int i = 0; i < members.size(); i++) {
+            ServerProcess member = members.get(i);
+            member.withFlags(
+                    "--name=m" + i,
+                    "--initial-cluster=" + cluster,
+                    "--listen-client-urls=" + clientUrl(member),
+                    "--advertise-client-urls=" + clientUrl(member),
+                    "--cert-file=" + file("member.crt"),
+                    "--key-file=" + file("member.key"),
+                    "--trusted-ca-file=" + file("etcd-ca.crt"),
+                    "--client-cert-auth");
+        }
+        Parallel.forEach(members, ServerProcess::start);
+    }
+
+    private static String clientUrl(ServerProcess member) {
+        return "https://" + member.target();
+    }
+
+    private void startApiServer(Path program, String... flags) throws IOException {
+        List<String> command = namespace.command(
+                program.toString(),
+                "--etcd-servers="
+                        + members.stream().map(ControlPlane::clientUrl).collect(joining(",")),
+                "--etcd-cafile=" + file("etcd-ca.crt"),
+                "--etcd-certfile=" + file("etcd-client.crt"),
+                "--etcd-keyfile=" + file("etcd-client.key"),
+                "--bind-address=" + HOST,
+                "--advertise-address=" + HOST,
+                "--secure-port=" + API_PORT,
+                // The reconcilers refuse to publish a loopback address.
+                "--endpoint-reconciler-type=none",
+                "--tls-cert-file=" + file("apiserver.crt"),
+                "--tls-private-key-file=" + file("apiserver.key"),
+                "--client-ca-file=" + file("ca.crt"),
+                "--authorization-mode=RBAC",
+                "--service-account-issuer=https://" + HOST + ":" + API_PORT,
+                "--service-account-key-file=" + file("accounts.crt"),
+                "--service-account-signing-key-file=" + file("accounts.key"),
+                "--service-cluster-ip-range=10.96.0.0/24");
+        command.addAll(List.of(flags));
+        apiServer = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(new File(file("kube-apiserver.log")))
+                .start();
+        awaitReady();
+    }
+
+    public ApiClient api() {
+        return new ApiClient(
+                namespace.command(
+                        "curl",
+                        "--disable",
+                        "--cacert",
+                        file("ca.crt"),
+                        "--cert",
+                        file("admin.crt"),
+                        "--key",
+                        file("admin.key")),
+                "https://" + HOST + ":" + API_PORT);
+    }
+
+    /** The members, which a test may stop and start. */
+    public List<ServerProcess> members() {
+        return List.copyOf(members);
+    }
+
+    /** Runs etcdctl against a member, with the certificate of the API server. */
+    public Command.Result etcdctl(ServerProcess member, String... arguments) {
+        List<String> command = namespace.command(
+                Programs.real("etcdctl").toString(),
+                "--endpoints=" + clientUrl(member),
+                "--dial-timeout=20s",
+                "--command-timeout=20s",
+                "--cacert=" + file("etcd-ca.crt"),
+                "--cert=" + file("etcd-client.crt"),
+                "--key=" + file("etcd-client.key"));
+        command.addAll(List.of(arguments));
+        return Command.run(command, LIMIT);
+    }
+
+    /** Waits until a running member says that it leads. */
+    public ServerProcess awaitLeader() {
+        List<ServerProcess> leaders = new ArrayList<>();
+        awaitThat(
+                "a leader",
+                () -> leaders.addAll(members.stream()
+                        .filter(member -> member.isRunning() && leads(member))
+                        .toList()));
+        return leaders.get(0);
+    }
+
+    private boolean leads(ServerProcess member) {
+        JsonObject status = JsonParser.parseString(etcdctl(member, "endpoint", "status", "--write-out=json")
+                        .success())
+                .getAsJsonArray()
+                .get(0)
+                .getAsJsonObject()
+                .getAsJsonObject("Status");
+        return status.has("leader")
+                && status.get("leader")
+                        .getAsString()
+                        .equals(status.getAsJsonObject("header")
+                                .get("member_id")
+                                .getAsString());
+    }
+
+    /** Waits until the API server is ready, which includes its checks of the storage. */
+    public void awaitReady() {
+        awaitThat("kube-apiserver is ready", () -> api().get("/readyz").status() == 200);
+    }
+
+    /** Waits until the condition holds. Fails with the log of the API server, and at once if that has ended. */
+    public void awaitThat(String what, Callable<Boolean> condition) {
+        Process process = Objects.requireNonNull(apiServer);
+        try {
+            await(what)
+                    .atMost(LIMIT)
+                    .pollInSameThread()
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(250))
+                    .until(() -> !process.isAlive() || condition.call());
+        } catch (ConditionTimeoutException e) {
+            throw new AssertionError("Not within " + LIMIT + ": " + what + "\n" + logTail(), e);
+        }
+        if (!process.isAlive()) {
+            throw new AssertionError("kube-apiserver has ended with code " + process.exitValue() + "\n" + logTail());
+        }
+    }
+
+    private String logTail() {
+        try {
+            String log = Files.readString(directory.resolve("kube-apiserver.log"));
+            return "--- log of kube-apiserver\n" + log.substring(Math.max(0, log.length() - LOG_CHARACTERS_MAX));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (apiServer != null) {
+            apiServer.destroyForcibly().onExit().join();
+        }
+        members.forEach(ServerProcess::close);
+        namespace.close();
+    }
+}
