@@ -81,7 +81,6 @@ public final class TlsClient {
             if (!new String(socket.getInputStream().readNBytes(5), StandardCharsets.US_ASCII).equals("HTTP/")) {
                 return Outcome.REFUSED;
             }
-            socket.getInputStream().readAllBytes();
             return received == null ? Outcome.RESUMED : Outcome.FULL_HANDSHAKE;
         } catch (SocketTimeoutException e) {
             throw new AssertionError("neither served nor refused", e);
