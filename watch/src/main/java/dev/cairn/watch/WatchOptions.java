@@ -54,7 +54,7 @@ public record WatchOptions(
                 1 << 20,
                 1000,
                 1 << 20,
-                64 << 20,
+                Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 4),
                 1000,
                 1 << 20,
                 1024,

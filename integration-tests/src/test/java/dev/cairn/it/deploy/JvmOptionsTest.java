@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -153,34 +154,41 @@ class JvmOptionsTest {
                 .anyMatch(message -> message.contains("96 MiB") && message.contains("at least 128 MiB"));
     }
 
-    /** Counts the memory that the kernel cannot take back, and leaves a tenth of the limit for the rest. */
     @Test
     void shouldServeSmallPutsIn128Mebibytes() throws Exception {
         try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory)
+                .withFailPoints()
                 .withVariables(
                         Map.of("CAIRN_JAVA_OPTS", "-XX:MaxRAM=128m", "CAIRN_PROFILE", "", "CAIRN_CACHE", "off"))) {
             server.start();
-            ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .build();
-            try {
-                Deque<Future<?>> pending = new ArrayDeque<>();
-                for (int i = 1; i <= 30_000; i++) {
-                    pending.add(KVGrpc.newFutureStub(channel)
-                            .put(PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8("key" + i % 2000))
-                                    .setValue(ByteString.copyFrom(new byte[1000]))
-                                    .build()));
-                    if (pending.size() == 100) {
-                        pending.remove().get();
-                    }
-                    if (i % 1000 == 0) {
-                        assertThat(anonymousMebibytes(server)).isLessThan(115);
-                    }
+            put(server, 30_000, 1000);
+            // While the disk is slow, more than the whole heap arrives.
+            FailPointControl.set(server, "beforeCommit", "1*sleep(3000)");
+            put(server, 2000, 24_000);
+        }
+    }
+
+    /** Counts the memory that the kernel cannot take back, and leaves a tenth of the limit for the rest. */
+    private static void put(ServerProcess server, int count, int valueBytes) throws Exception {
+        ManagedChannel channel =
+                NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
+        try {
+            Deque<Future<?>> pending = new ArrayDeque<>();
+            for (int i = 1; i <= count; i++) {
+                pending.add(KVGrpc.newFutureStub(channel)
+                        .put(PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("key" + i % 2000))
+                                .setValue(ByteString.copyFrom(new byte[valueBytes]))
+                                .build()));
+                if (pending.size() == 100) {
+                    pending.remove().get();
                 }
-            } finally {
-                channel.shutdownNow();
+                if (i % 1000 == 0) {
+                    assertThat(anonymousMebibytes(server)).isLessThan(115);
+                }
             }
+        } finally {
+            channel.shutdownNow();
         }
     }
 

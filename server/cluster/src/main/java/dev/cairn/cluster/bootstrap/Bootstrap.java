@@ -31,8 +31,9 @@ public final class Bootstrap {
     /** The timeout for the version of another member. */
     private static final Duration REQUEST_LIMIT = Duration.ofSeconds(7);
 
-    /** The maximum size of the changes in memory that wait for the store's next flush. */
-    private static final long OVERLAY_BYTES_MAX = 64L << 20;
+    /** The maximum size of the changes in memory that wait for the store's next flush. Less on a small heap. */
+    private static final long OVERLAY_BYTES_MAX =
+            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
 
     /**
      * The caller closes the store and the log, and then the directory.

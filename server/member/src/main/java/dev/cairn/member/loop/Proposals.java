@@ -38,7 +38,8 @@ public final class Proposals implements Proposer {
     static final long PRIORITY_APPLY_LAG_MAX = 10_000;
 
     private static final int QUEUED_MAX = 10_000;
-    private static final long QUEUED_BYTES_MAX = 64L << 20;
+    private static final long QUEUED_BYTES_MAX =
+            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
 
     static final int LARGE_BYTES = 64 << 10;
     static final long LARGE_WINDOW_BYTES = 16L << 20;

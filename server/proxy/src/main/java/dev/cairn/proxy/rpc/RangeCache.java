@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RangeCache {
     static final int ENTRIES_MAX = 2048;
-    static final long BYTES_MAX = 64L << 20;
+    static final long BYTES_MAX = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
     static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
