@@ -72,8 +72,20 @@ public final class Programs {
 
     /** A program of the real etcd: {@code etcd}, {@code etcdctl}, {@code common.test} and so on. */
     public static Path real(String name) {
+        return executable(directory("build", name).resolve(name));
+    }
+
+    /** The server of an earlier release of etcd: {@code v36} or {@code v35}. */
+    public static Path earlier(String release) {
+        return executable(directory("releases/build", release).resolve(release).resolve("etcd"));
+    }
+
+    private static Path directory(String script, String name) {
         String given = System.getProperty("cairn.oracle.bin", "");
-        Path path = (given.isEmpty() ? build(name) : Path.of(given).toAbsolutePath()).resolve(name);
+        return given.isEmpty() ? build(script, name) : Path.of(given).toAbsolutePath();
+    }
+
+    private static Path executable(Path path) {
         if (!Files.isExecutable(path)) {
             throw new IllegalStateException("Not in the oracle directory: " + path);
         }
@@ -97,7 +109,7 @@ public final class Programs {
     }
 
     /** Returns the directory that contains the program. */
-    private static synchronized Path build(String name) {
+    private static synchronized Path build(String script, String name) {
         Path directory = repository().resolve("integration-tests/target/oracle/bin");
         if (BUILT.contains(name)) {
             return directory;
@@ -113,7 +125,7 @@ public final class Programs {
                         StandardOpenOption.WRITE);
                 FileLock lock = channel.lock()) {
             Command.Result result = Command.run(
-                    List.of(oracleSources().resolve("build").toString(), directory.toString(), name), BUILD_TIMEOUT);
+                    List.of(oracleSources().resolve(script).toString(), directory.toString(), name), BUILD_TIMEOUT);
             if (result.exit() != 0) {
                 throw new IllegalStateException("The build of " + name + " failed: " + result + " under " + lock);
             }

@@ -1,6 +1,7 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.backup.directory.EtcdExport;
+import dev.cairn.member.version.ServerVersion;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -13,7 +14,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "export",
         description = {
-            "Converts the data directory of a stopped Cairn member for etcd 3.7.",
+            "Converts the data directory of a stopped Cairn member for etcd.",
             "Writes etcd's database (member/snap/db) and renames Cairn's store (to member/" + EtcdExport.SET_ASIDE
                     + "). Both use the same log."
         },
@@ -38,6 +39,10 @@ final class ExportCommand implements Callable<Integer> {
         }
         out.println("Wrote " + done.database() + ": entry " + done.applied().index() + " of term "
                 + done.applied().term() + ", revision " + done.revision() + ".");
+        ServerVersion version = done.version();
+        if (version != null) {
+            out.println("The cluster version is " + version.shortText() + "; an older etcd does not start on it.");
+        }
         out.println("Cairn's store was renamed to " + done.setAside() + "; remove it after etcd has started.");
         return 0;
     }

@@ -7,11 +7,14 @@ import com.google.gson.JsonParser;
 import dev.cairn.files.Directories;
 import dev.cairn.files.RetiredFile;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.api.V2Entry;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalException;
 import dev.cairn.wal.WalReader;
@@ -123,7 +126,7 @@ public final class StoreRecovery {
                 .setMessage("taking over the data directory of etcd")
                 .addKeyValue("database", snap.resolve(DATABASE))
                 .log();
-        checkNotRunning(start);
+        checkLog(start);
         checkNoV2Keys();
         Path database = snap.resolve(DATABASE);
         long applied = DatabaseImport.appliedIndex(database);
@@ -140,13 +143,38 @@ public final class StoreRecovery {
         importDatabase(database, applied < start.index() ? start.index() : applied);
     }
 
-    /** A running etcd holds the locks of its log. */
-    private void checkNotRunning(SnapshotMetadata start) throws IOException, StartException {
+    /** A running etcd holds the locks of its log. Keys of the v2 API are only in the log until the next snapshot. */
+    private void checkLog(SnapshotMetadata start) throws IOException, StartException {
+        V2Writes v2 = new V2Writes();
         try {
             WalReader.openForAppend(wal, start.index(), start.term()).close();
         } catch (WalException.Locked e) {
             throw new StartException(
                     "data directory is in use by another process, possibly etcd: " + e.getMessage(), e);
+        }
+        try (WalReader reader = WalReader.open(wal, start.index(), start.term())) {
+            reader.read(v2);
+        } catch (WalException.Torn e) {
+            // The torn end is repaired later. Nothing in it was acknowledged.
+        }
+        if (v2.found) {
+            throw new StartException("the log contains writes of the v2 API, whose keys would be lost; with etcd 3.5,"
+                    + " copy or remove the keys, then restart it once with --snapshot-count=1");
+        }
+    }
+
+    private static final class V2Writes implements EntrySink {
+        private boolean found;
+
+        @Override
+        public void entry(Entry entry) {
+            V2Entry request = V2Entry.of(entry);
+            found |= request != null && request.writesKey();
+        }
+
+        @Override
+        public void restart() {
+            found = false;
         }
     }
 

@@ -10,6 +10,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.DeferredResponse;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.api.V2Entry;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.KvException;
@@ -126,7 +127,10 @@ public final class Applier {
                         : FailPoint.BEFORE_APPLY_ONE_CONF_CHANGE)
                 .hit();
         ConfChange change = null;
-        if (entry.type() != EntryType.NORMAL) {
+        V2Entry v2 = V2Entry.of(entry);
+        if (v2 != null) {
+            applyV2(v2, entry.index());
+        } else if (entry.type() != EntryType.NORMAL) {
             change = cluster.apply(entry);
             store.confState(ConfStateFormat.encode(cluster.view()));
         } else if (!entry.data().isEmpty()) {
@@ -138,6 +142,18 @@ public final class Applier {
         }
         store.applied(entry.index(), entry.term());
         return change;
+    }
+
+    private void applyV2(V2Entry entry, long index) {
+        InternalRaftRequest request = entry.asV3();
+        if (request != null) {
+            cluster.carryOut(request);
+        } else if (entry.writesKey()) {
+            LOG.atWarn()
+                    .setMessage("ignored a write to the v2 store of etcd 3.5; its keys do not move to this server")
+                    .addKeyValue("entry-index", index)
+                    .log();
+        }
     }
 
     private void applyNormal(InternalRaftRequest request, @Nullable Completion<MessageLite> proposer, Entry entry) {

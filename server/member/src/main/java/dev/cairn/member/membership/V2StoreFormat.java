@@ -15,7 +15,7 @@ import java.util.Map;
 
 /**
  * The content of a {@code .snap} file: the members as a tree of etcd's former v2 store, in JSON. Cairn reads its own
- * members from its tables. It writes the tree for etcd's tools, and for an etcd that takes over the data directory. It
+ * members from its tables. It writes the tree for etcd's tools, and for etcd 3.5 and 3.6, which load it. It
  * reads the tree to get the peer URLs from a data directory of etcd 3.5.
  *
  * <pre>
@@ -62,7 +62,12 @@ public final class V2StoreFormat {
         node(out.name("Root"), "/", root);
         out.name("WatcherHub").beginObject().name("EventHistory").beginObject();
         out.name("Queue").beginObject();
-        out.name("Events").nullValue();
+        // etcd 3.5 and 3.6 index this array without a check of its length.
+        out.name("Events").beginArray();
+        for (int i = 0; i < HISTORY_CAPACITY; i++) {
+            out.nullValue();
+        }
+        out.endArray();
         out.field("Size", 0).field("Front", 0).field("Back", 0);
         out.field("Capacity", HISTORY_CAPACITY).endObject();
         out.field("StartIndex", 0).field("LastIndex", 0);
