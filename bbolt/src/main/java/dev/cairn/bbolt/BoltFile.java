@@ -123,6 +123,11 @@ public final class BoltFile implements AutoCloseable {
                 : Page.at(this, meta.freelist()).freePages(highWater());
     }
 
+    /** Whether bbolt itself has committed to this file. False for a file as {@link BoltWriter} leaves it. */
+    public boolean isWrittenByBbolt() {
+        return Long.compareUnsigned(meta.transaction(), BoltWriter.TRANSACTION) > 0;
+    }
+
     public int pageSize() {
         return meta.pageSize();
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BoltWriter {
     /** Both meta pages refer to the same root. The first one has the higher transaction number. */
-    private static final long TRANSACTION = 2;
+    static final long TRANSACTION = 2;
 
     private final BoltPlan plan;
     private final PageOutput output;

@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import dev.cairn.peers.RaftHost.QuotaSupport;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,7 @@ final class PeerHeaders {
     static final String CLUSTER_ID = "X-Etcd-Cluster-ID";
     static final String PEER_URLS = "X-PeerURLs";
 
-    /** Sent by members that enforce the quotas of prefixes. etcd ignores it. */
+    /** The sender's {@link QuotaSupport}. etcd ignores it. */
     static final String QUOTAS = "X-Cairn-Quotas";
 
     static final String INCOMPATIBLE_VERSION = "incompatible version";
@@ -27,7 +28,7 @@ final class PeerHeaders {
     static void introduce(HttpHeaders headers, PeerConfig config) {
         headers.set(FROM, Long.toHexString(config.localId()));
         headers.set(VERSION, config.version());
-        headers.set(QUOTAS, "1");
+        headers.set(QUOTAS, "2");
         headers.set(MIN_CLUSTER_VERSION, config.minClusterVersion());
         headers.set(CLUSTER_ID, Long.toHexString(config.clusterId()));
         if (!config.localUrls().isEmpty()) {
@@ -46,6 +47,14 @@ final class PeerHeaders {
             return INCOMPATIBLE_VERSION;
         }
         return Long.toHexString(config.clusterId()).equals(headers.get(CLUSTER_ID)) ? null : CLUSTER_ID_MISMATCH;
+    }
+
+    static QuotaSupport quotaSupport(HttpHeaders headers) {
+        return switch (headers.get(QUOTAS, "")) {
+            case "" -> QuotaSupport.NONE;
+            case "1" -> QuotaSupport.ENFORCES;
+            default -> QuotaSupport.RESUMES;
+        };
     }
 
     /** Parses a member id; returns zero, which is no member's id, if the text is invalid. */

@@ -18,8 +18,18 @@ public interface RaftHost {
      */
     boolean process(Message message);
 
+    /** What a member does with the quotas of prefixes. */
+    enum QuotaSupport {
+        /** Ignores them, and stops at an entry that changes one: etcd, or a release of Cairn without quotas. */
+        NONE,
+        /** Enforces them, but does not know suspended ones. */
+        ENFORCES,
+        /** Also drops a suspended quota when an entry sets it. */
+        RESUMES
+    }
+
     /** A member of this cluster has begun a request, and has said whether it enforces the quotas of prefixes. */
-    default void reportQuotaSupport(long id, boolean supported) {}
+    default void reportQuotaSupport(long id, QuotaSupport support) {}
 
     /** Whether a member was permanently removed from the cluster. */
     boolean isRemoved(long id);

@@ -189,13 +189,13 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             refuse(ctx, path, 412, incompatible);
             return;
         }
-        host.reportQuotaSupport(
-                PeerHeaders.memberId(headers.get(PeerHeaders.FROM)), headers.contains(PeerHeaders.QUOTAS));
         if (!post) {
             stream(ctx, path, headers);
             return;
         }
-        registerRemote(PeerHeaders.memberId(headers.get(PeerHeaders.FROM)), headers);
+        long from = PeerHeaders.memberId(headers.get(PeerHeaders.FROM));
+        host.reportQuotaSupport(from, PeerHeaders.quotaSupport(headers));
+        registerRemote(from, headers);
         body = path.equals(PIPELINE)
                 ? new PipelineBody(ctx)
                 : new SnapshotReceiver(
@@ -251,6 +251,8 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             refuse(ctx, path, 412, "to field mismatch");
             return;
         }
+        // Only now is the sender certain to be known as a member, and a stream may be its only request.
+        host.reportQuotaSupport(from, PeerHeaders.quotaSupport(headers));
         HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
         introduce(response);
         response.headers().set("Transfer-Encoding", "chunked");

@@ -186,7 +186,9 @@ class ScheduledBackupTest {
         try (ServerProcess restored = ServerProcess.prepare(
                         Programs.real("etcd"), directory.resolve(name), QuickElection.and())
                 .reserve()) {
-            Etcdutl.ours(restore(backups, restored, point)).success();
+            Command.Result result = Etcdutl.ours(restore(backups, restored, point));
+            result.success();
+            assertThat(result.err()).contains("Quotas, users, roles and alarms are those of the full backup of ");
             restored.start();
             assertThat(keys(ctl(restored, "get", "key", "--prefix", "-w", "fields")))
                     .as(point)

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -69,15 +70,46 @@ public final class Group implements AutoCloseable {
         return found(new Group(directory, PeerTls.NONE, null), more, ServerProcess::withFailPoints, servers);
     }
 
+    /** Like {@link #found(Path, List, Path...)}, from a snapshot that this {@code etcdutl} restores for each member. */
+    static Group restore(
+            Path directory,
+            List<String> more,
+            Path snapshot,
+            Function<String[], Command.Result> tool,
+            Path... servers) {
+        Group group = new Group(directory, PeerTls.NONE, null);
+        for (Path server : servers) {
+            group.prepare(server);
+        }
+        for (int i = 0; i < servers.length; i++) {
+            ServerProcess member = group.member(i);
+            tool.apply(new String[] {
+                        "snapshot",
+                        "restore",
+                        snapshot.toString(),
+                        "--name=m" + i,
+                        "--data-dir=" + member.dataDirectory(),
+                        "--initial-advertise-peer-urls=" + member.peerUrl(),
+                        group.initialCluster()
+                    })
+                    .success();
+        }
+        return startAll(group, more);
+    }
+
     private static Group found(Group group, List<String> more, Consumer<ServerProcess> prepared, Path... servers) {
         for (Path server : servers) {
             prepared.accept(group.member(group.prepare(server)));
         }
-        for (int i = 0; i < servers.length; i++) {
+        return startAll(group, more);
+    }
+
+    private static Group startAll(Group group, List<String> more) {
+        for (int i = 0; i < group.size(); i++) {
             group.members.get(i).withFlags(group.flags(i, "new", more.toArray(String[]::new)));
         }
         try {
-            group.start(IntStream.range(0, servers.length).toArray());
+            group.start(IntStream.range(0, group.size()).toArray());
         } catch (RuntimeException | AssertionError e) {
             group.close();
             throw e;
@@ -104,15 +136,16 @@ public final class Group implements AutoCloseable {
 
     /** The flags that describe the cluster to a member. */
     String[] flags(int member, String state, String... more) {
-        List<String> flags = new ArrayList<>(List.of(
-                "--name=m" + member,
-                "--initial-cluster-state=" + state,
-                "--initial-cluster="
-                        + IntStream.range(0, members.size())
-                                .mapToObj(i -> "m" + i + "=" + members.get(i).peerUrl())
-                                .collect(Collectors.joining(","))));
+        List<String> flags =
+                new ArrayList<>(List.of("--name=m" + member, "--initial-cluster-state=" + state, initialCluster()));
         flags.addAll(List.of(more));
         return flags.toArray(String[]::new);
+    }
+
+    private String initialCluster() {
+        return IntStream.range(0, members.size())
+                .mapToObj(i -> "m" + i + "=" + members.get(i).peerUrl())
+                .collect(Collectors.joining(",", "--initial-cluster=", ""));
     }
 
     /** Starts these members concurrently and waits until all are ready. */

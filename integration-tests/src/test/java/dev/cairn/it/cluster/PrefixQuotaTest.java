@@ -1,17 +1,22 @@
 package dev.cairn.it.cluster;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -90,6 +95,126 @@ class PrefixQuotaTest {
     }
 
     @Test
+    void shouldSuspendTheQuotasOfABackupUntilTheLastEtcdHasMoved() {
+        Path backup = directory.resolve("backup.db");
+        try (Group group = Group.found(directory.resolve("first"), Group.ours())) {
+            utl(group.member(0), "quota set /team/ --max-keys=2").success();
+            utl(group.member(0), "quota set /" + "p".repeat(1023) + " --max-keys=1")
+                    .success();
+            group.ctl(0, "put", "/team/a", "1").success();
+            group.ctl(0, "snapshot", "save", backup.toString()).success();
+        }
+        try (Group group = restore(backup, Etcdutl::real, Group.ours(), Group.real())) {
+            moveTheLastEtcd(group);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("mixes")
+    void shouldSuspendTheQuotasOfAnEarlierBackupInTheRestore() throws IOException {
+        try (Group group = restore(earlierBackup(), Etcdutl::ours, Group.ours(), Group.real())) {
+            moveTheLastEtcd(group);
+        }
+    }
+
+    /** One member imports the rows from its own database, and then from that of an etcd that leads. */
+    @Test
+    @Tag("long")
+    @Tag("mixes")
+    void shouldSuspendTheQuotasOfAnEarlierBackupThatEtcdHasIgnored() throws Exception {
+        try (Group group = restore(earlierBackup(), Etcdutl::real, Group.real(), Group.real(), Group.real())) {
+            takeOver(group, 0);
+            group.makeLeader(1);
+            group.client(0).putMany("/team/before-", 3);
+            group.member(0).kill();
+            group.client(1).putMany("/missed/", 300);
+            group.start(0);
+            assertThat(group.member(0).log()).contains("applied snapshot");
+            takeOver(group, 2);
+            moveTheLastEtcd(group);
+        }
+    }
+
+    /** A snapshot that commit fa4828db has saved: the key /team/a, and a quota of two keys in force for /team/. */
+    private Path earlierBackup() throws IOException {
+        Path backup = directory.resolve("earlier.db");
+        try (InputStream in = new GZIPInputStream(
+                requireNonNull(PrefixQuotaTest.class.getResourceAsStream("quota-in-force.db.gz")))) {
+            Files.copy(in, backup);
+        }
+        return backup;
+    }
+
+    private Group restore(Path backup, Function<String[], Command.Result> tool, Path... servers) {
+        List<String> flags = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
+        return Group.restore(directory, flags, backup, tool, servers);
+    }
+
+    /** Member 1 is the only etcd. The quota of /team/ is two keys, and the prefix has at least one. */
+    private static void moveTheLastEtcd(Group group) {
+        for (int i = 0; i < 4; i++) {
+            group.client(i % 2).put("/team/beyond-" + i, "v", 0);
+        }
+        group.awaitEqualStores();
+        assertThat(group.member(0).log()).contains("prefix quotas of a snapshot are suspended");
+
+        takeOver(group, 1);
+
+        for (int i = 0; i < group.size(); i++) {
+            assertThat(group.client(i).values("/team/beyond-", "/team/beyond.")).hasSize(4);
+            assertThat(group.ctl(i, "put", "/team/late", "v").err()).contains(EXCEEDED + "2 keys");
+        }
+        group.awaitEqualStores();
+    }
+
+    private static void takeOver(Group group, int member) {
+        group.member(member).terminate(Group.LIMIT);
+        group.member(member).withProgram(Group.ours()).start();
+    }
+
+    /** The exported log holds the changes of a quota, and a write that it has refused. */
+    @Test
+    @Tag("long")
+    @Tag("mixes")
+    void shouldNotLetAnEtcdPassOnTheEntriesOfAFormerQuota() {
+        try (Group group = Group.found(directory, Group.ours())) {
+            ServerProcess first = group.member(0);
+            utl(first, "quota set /team/ --max-keys=1").success();
+            group.ctl(0, "put", "/team/a", "1").success();
+            assertThat(group.ctl(0, "put", "/team/b", "2").err()).contains(EXCEEDED);
+            utl(first, "quota delete /team/").success();
+            first.terminate(Group.LIMIT);
+            Etcdutl.ours("export", "--data-dir=" + first.dataDirectory()).success();
+            first.withProgram(Group.real()).start();
+
+            int late = group.prepare(Group.real());
+            group.changeUntilDone(
+                    "member", "add", "m1", "--peer-urls=" + group.member(late).peerUrl());
+            group.member(late).withFlags(group.flags(late, "existing")).start();
+
+            assertThat(group.values(late, "/team/")).containsExactly("1");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("mixes")
+    void shouldNotExportALogWithAQuotaThatIsNotAppliedYet() {
+        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours())) {
+            ServerProcess member = group.member(0);
+            group.ctl(0, "put", "/team/a", "1").success();
+            FailPointControl.set(member, "beforeApplyOneEntryNormal", "panic");
+            assertThat(utl(member, "quota set /team/ --max-keys=1").exit()).isNotZero();
+            assertThat(member.awaitEnd(Group.LIMIT)).isNotNull();
+
+            assertThat(Etcdutl.ours("export", "--data-dir=" + member.dataDirectory())
+                            .err())
+                    .contains("a prefix quota that is not applied yet");
+        }
+    }
+
+    @Test
     void shouldNameTheMemberThatRunsEtcd() {
         try (Group group = Group.found(directory, Group.ours(), Group.real())) {
             assertThat(utl(group.member(0), "quota set /team/ --max-keys=1").err())
@@ -99,9 +224,10 @@ class PrefixQuotaTest {
         }
     }
 
+    /** The leader's log still holds the changes of the quota, and a write that it has refused. */
     @Test
     void shouldKeepAnEtcdOutThatJoinsLater() {
-        try (Group group = Group.found(directory, List.of("--snapshot-catchup-entries=1"), Group.ours())) {
+        try (Group group = Group.found(directory, Group.ours())) {
             ServerProcess first = group.member(0);
             utl(first, "quota set /team/ --max-keys=1").success();
             ServerProcess etcd = group.member(group.prepare(Group.real()));

@@ -13,6 +13,7 @@ import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaUsage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -22,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits on the live keys under a prefix, and on the bytes of those keys and their values. Confined to the apply loop,
- * except for {@link #list} and {@link #isEmpty}.
+ * except for {@link #list}, {@link #suspended} and {@link #isEmpty}.
  *
- * <p>Only the limits are stored, as rows of the bucket {@code cluster}, so snapshots and backups carry them. The usage
+ * <p>Only the limits are stored, as {@link QuotaRows}, so snapshots and backups carry them. The usage
  * is counted when a quota is set or loaded, and follows each write. Both depend on the log alone, so all members refuse
  * the same writes.
  */
@@ -32,12 +33,13 @@ public final class PrefixQuotas {
     public static final int QUOTAS_MAX = 1000;
     public static final int PREFIX_BYTES_MAX = 1024;
 
-    private static final ByteString ROW_PREFIX = ByteString.copyFromUtf8("cairn/quota/");
-
     private final StoreState state;
 
     /** Replaced as a whole. */
     private volatile NavigableMap<ByteString, Account> accounts = new TreeMap<>(KeyRange.KEY_ORDER);
+
+    /** Replaced as a whole. */
+    private volatile List<PrefixQuota> suspended = List.of();
 
     /** A quota and its usage. */
     static final class Account {
@@ -68,6 +70,7 @@ public final class PrefixQuotas {
         this.state = state;
     }
 
+    /** Whether no quota is in force. */
     public boolean isEmpty() {
         return accounts.isEmpty();
     }
@@ -77,6 +80,11 @@ public final class PrefixQuotas {
         return accounts.values().stream().map(Account::usage).toList();
     }
 
+    /** The quotas that came with a backup and have not been set since. They refuse nothing. */
+    public List<PrefixQuota> suspended() {
+        return suspended;
+    }
+
     /** Whether setting this quota deletes that of its prefix. */
     public static boolean isDeletion(PrefixQuota quota) {
         return (quota.getMaxKeys() | quota.getMaxBytes() | quota.getSoftKeys() | quota.getSoftBytes()) == 0;
@@ -84,21 +92,45 @@ public final class PrefixQuotas {
 
     public void restore(Tables tables) {
         NavigableMap<ByteString, Account> loaded = new TreeMap<>(KeyRange.KEY_ORDER);
+        List<PrefixQuota> waiting = new ArrayList<>();
         tables.forEach(Table.CLUSTER, (row, value) -> {
-            if (row.startsWith(ROW_PREFIX)) {
-                try {
-                    PrefixQuota quota = PrefixQuota.parseFrom(value);
-                    loaded.put(quota.getPrefix(), counted(quota));
-                } catch (InvalidProtocolBufferException e) {
-                    throw state.failure().damaged("invalid row " + KeyText.of(row) + " in bucket cluster");
-                }
+            if (row.startsWith(QuotaRows.IN_FORCE)) {
+                PrefixQuota quota = parse(row, value);
+                loaded.put(quota.getPrefix(), counted(quota));
+            } else if (row.startsWith(QuotaRows.SUSPENDED)) {
+                waiting.add(parse(row, value));
             }
         });
+        // A release that knows no suspended quotas leaves their rows when it sets one.
+        waiting.removeIf(quota -> loaded.containsKey(quota.getPrefix()));
         publish(loaded);
+        suspended = List.copyOf(waiting);
     }
 
+    private PrefixQuota parse(ByteString row, ByteString value) {
+        try {
+            return PrefixQuota.parseFrom(value);
+        } catch (InvalidProtocolBufferException e) {
+            throw state.failure().damaged("invalid row " + KeyText.of(row) + " in bucket cluster");
+        }
+    }
+
+    /** Also drops the suspended quota of the prefix, whatever the result. */
     public QuotaUsage set(PrefixQuota quota, Tables tables) throws KvException {
-        ByteString row = ROW_PREFIX.concat(quota.getPrefix());
+        ByteString prefix = quota.getPrefix();
+        tables.delete(Table.CLUSTER, QuotaRows.SUSPENDED.concat(prefix));
+        try {
+            return replace(quota, tables);
+        } finally {
+            // Last, so that other threads never find the quota in neither list.
+            suspended = suspended.stream()
+                    .filter(other -> !other.getPrefix().equals(prefix))
+                    .toList();
+        }
+    }
+
+    private QuotaUsage replace(PrefixQuota quota, Tables tables) throws KvException {
+        ByteString row = QuotaRows.IN_FORCE.concat(quota.getPrefix());
         NavigableMap<ByteString, Account> changed = new TreeMap<>(accounts);
         if (isDeletion(quota)) {
             Account removed = changed.remove(quota.getPrefix());

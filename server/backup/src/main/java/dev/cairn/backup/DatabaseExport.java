@@ -74,7 +74,7 @@ public final class DatabaseExport {
             progress.begun();
             // The member and cluster IDs do not affect the version.
             Cluster.View members = new Cluster(new MemberIdentity(0, 0), new ImageTables(image)).view();
-            DatabaseSource database = new DatabaseSource(image, members.storageVersion());
+            DatabaseSource database = DatabaseSource.forBackup(image, members.storageVersion());
             boolean planned = false;
             while (!planned) {
                 planned = database.plan();

@@ -1,8 +1,12 @@
 package dev.cairn.backup;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltFormat;
 import dev.cairn.bbolt.BoltPlan;
 import dev.cairn.bbolt.BoltWriter;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.accounting.QuotaRows;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,16 +36,44 @@ final class DatabaseSource implements AutoCloseable {
     private @Nullable BoltWriter writer;
 
     /**
+     * A database that leaves the cluster. Its quotas are suspended, because servers that ignore them may run on it.
+     *
      * @param storageVersion the etcd version of the storage schema, such as {@code 3.7.0}. Empty while the cluster has
      *     none; the file then contains no version, as in etcd.
      */
-    DatabaseSource(StoreImage image, String storageVersion) {
+    static DatabaseSource forBackup(StoreImage image, String storageVersion) {
+        List<StoreImage.Bucket> buckets = image.buckets().stream()
+                .map(at -> at.name().equals(Table.CLUSTER.bucket()) ? withSuspendedQuotas(at) : at)
+                .toList();
+        return new DatabaseSource(image, buckets, storageVersion);
+    }
+
+    /** A database for another member of the same cluster. Its quotas stay in force. */
+    static DatabaseSource forMember(StoreImage image, String storageVersion) {
+        return new DatabaseSource(image, image.buckets(), storageVersion);
+    }
+
+    private DatabaseSource(StoreImage image, List<StoreImage.Bucket> content, String storageVersion) {
         this.image = image;
-        this.buckets = image.buckets().stream()
+        this.buckets = content.stream()
                 .map(at -> at.name().equals("meta") && !storageVersion.isEmpty()
                         ? withStorageVersion(at, storageVersion)
                         : at)
                 .toList();
+    }
+
+    private static StoreImage.Bucket withSuspendedQuotas(StoreImage.Bucket cluster) {
+        TreeMap<ByteString, ByteBuffer> pairs = new TreeMap<>(KeyRange.KEY_ORDER);
+        for (StoreImage.Pair pair : cluster.pairs()) {
+            pairs.putIfAbsent(QuotaRows.suspend(ByteString.copyFrom(pair.key().duplicate())), pair.value());
+        }
+        return new StoreImage.Bucket(
+                cluster.name(),
+                false,
+                pairs.entrySet().stream()
+                        .map(pair -> new StoreImage.Pair(
+                                ByteBuffer.wrap(pair.getKey().toByteArray()), pair.getValue()))
+                        .toList());
     }
 
     /** Adds the storage version. etcd's tools detect the schema by this pair, which the store itself does not need. */

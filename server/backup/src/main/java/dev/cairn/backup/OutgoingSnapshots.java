@@ -140,7 +140,7 @@ public final class OutgoingSnapshots {
                 message = wanted.toBuilder()
                         .snapshot(new Snapshot(V2StoreFormat.encode(members), metadata))
                         .build();
-                database = new DatabaseSource(image, members.storageVersion());
+                database = DatabaseSource.forMember(image, members.storageVersion());
                 boolean planned = false;
                 while (!planned) {
                     planned = database.plan();

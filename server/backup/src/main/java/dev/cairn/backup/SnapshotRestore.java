@@ -2,12 +2,14 @@ package dev.cairn.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.backup.AddedPairs.Preference;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.accounting.QuotaRows;
 import dev.cairn.mvcc.format.EtcdRevision;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -22,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * Rewrites the content of a database so that a new cluster can start with it. It only transforms a {@link TableSource}
  * and does not use files. Immutable.
  *
- * <p>Keys, leases, users, roles, alarms and the cluster version are kept. The members are replaced, the list of removed
- * members is emptied, and the applied index and term are set to those of the new log. {@link #restored} returns a
- * source that makes these changes while it is read.
+ * <p>Keys, leases, users, roles, alarms and the cluster version are kept. Quotas are suspended. The members are
+ * replaced, the list of removed members is emptied, and the applied index and term are set to those of the new log.
+ * {@link #restored} returns a source that makes these changes while it is read.
  *
  * @param members the members of the new cluster, in the order of their IDs
  * @param index the last entry of the new log that the database includes
@@ -35,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  *     over.
  */
 public record SnapshotRestore(List<Member> members, long index, long term, long revisionBump) {
+    private static final String CLUSTER = "cluster";
     private static final String KEY = "key";
     private static final String MEMBERS = "members";
     private static final String MEMBERS_REMOVED = "members_removed";
@@ -80,6 +83,9 @@ public record SnapshotRestore(List<Member> members, long index, long term, long 
         /** The pairs to merge into the current bucket. */
         private AddedPairs added;
 
+        /** The few pairs of the bucket {@code cluster}, whose order changes with the keys of quotas. */
+        private final NavigableMap<byte[], byte[]> cluster = AddedPairs.none();
+
         private boolean keepsOthers = true;
         private @Nullable String open;
         private long newest;
@@ -112,7 +118,9 @@ public record SnapshotRestore(List<Member> members, long index, long term, long 
             if (KEY.equals(open)) {
                 newest = EtcdRevision.decode("bucket " + KEY + ", key", key).main();
             }
-            if (keepsOthers) {
+            if (CLUSTER.equals(open)) {
+                cluster.putIfAbsent(QuotaRows.suspend(ByteString.copyFrom(key)).toByteArray(), value);
+            } else if (keepsOthers) {
                 added.pair(key, value);
             }
         }
@@ -148,6 +156,9 @@ public record SnapshotRestore(List<Member> members, long index, long term, long 
 
         private void close() throws IOException {
             added.finish();
+            if (CLUSTER.equals(open)) {
+                new AddedPairs(cluster, Preference.ADDED, out).finish();
+            }
             if (KEY.equals(open) && revisionBump > 0) {
                 // An empty value is etcd's marker for a revision at which nothing was written.
                 newest = bumped(newest);

@@ -79,7 +79,7 @@ final class SnapshotStream implements AutoCloseable {
     private Progress slice() {
         DatabaseSource open = source;
         if (open == null) {
-            open = new DatabaseSource(store.image(), storageVersion);
+            open = DatabaseSource.forBackup(store.image(), storageVersion);
             source = open;
         }
         long end = System.nanoTime() + SLICE_NANOS;

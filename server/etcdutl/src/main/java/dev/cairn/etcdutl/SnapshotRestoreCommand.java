@@ -160,6 +160,10 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 .addKeyValue("full-backup", plan.full().file())
                 .addKeyValue("full-backup-revision", plan.full().revision())
                 .log();
+        spec.commandLine()
+                .getErr()
+                .println("Quotas, users, roles and alarms are those of the full backup of "
+                        + plan.full().time() + ", not of the restored point; repeat later changes.");
     }
 
     private boolean isGiven(String option) {

@@ -7,6 +7,7 @@ import dev.cairn.config.Release;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.accounting.PrefixMonitor;
+import dev.cairn.member.accounting.QuotaResumption;
 import dev.cairn.member.accounting.Timeline;
 import dev.cairn.member.api.EtcdVersion;
 import dev.cairn.member.audit.AuditLog;
@@ -33,10 +34,12 @@ import java.util.concurrent.TimeUnit;
 final class Administration implements AutoCloseable {
     private static final int QUEUED_READS_MAX = 64;
     private static final int AUTHORS_MAX = 1000;
+    private static final long RESUMPTION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     final AuditLog audit;
     final PeerReports reports;
     final AdminService service;
+    final QuotaResumption quotas;
 
     private final MemberCore core;
     private final Metrics metrics;
@@ -63,6 +66,13 @@ final class Administration implements AutoCloseable {
         timeline = new Timeline(metrics);
         monitor = new PrefixMonitor(core.stateMachine().store(), config.accountingPrefixes(), metrics.prefixes, scans);
         reports = new PeerReports(core.replication().cluster(), peers.client(), this::report);
+        quotas = new QuotaResumption(
+                core.stateMachine().store().quotas(),
+                core.replication().cluster(),
+                core.replication()::isLeader,
+                peers::resumesQuotas,
+                core.replication().reads(),
+                core.replication().internalProposer());
         var local = new AdminService.Local(
                 core.replication().cluster().identity().memberId(),
                 config.name(),
@@ -75,6 +85,7 @@ final class Administration implements AutoCloseable {
 
     List<Duty> duties(long nowNanos) {
         return List.of(
+                PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork),
                 PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor),
                 PeriodicDuties.onlyEvery(Timeline.INTERVAL.toNanos(), nowNanos, timeline));
     }

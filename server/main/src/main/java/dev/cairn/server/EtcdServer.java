@@ -123,6 +123,7 @@ public final class EtcdServer implements AutoCloseable {
     private final @Nullable ScheduledBackups scheduledBackups;
     private final ExecutorService profiler;
     private final ExecutorService storeWork;
+    private final CompletableFuture<Void> published;
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
 
     /**
@@ -184,6 +185,7 @@ public final class EtcdServer implements AutoCloseable {
         core = new MemberCore(config, state, tokens, hasher, meter, new InProcess(network));
         logins = new Logins(core, hasher, random, threads);
         administration = new Administration(config, core, peers, metrics, audit, threads);
+        published = core.published().thenCompose(done -> administration.quotas.await());
         services = new ClientServices(
                 config, core, logins, administration, peers, metrics, meter, tracing, readers, fullScans, backups);
         v2Api = config.enableV2() ? v2Api(config, metrics, tracing) : null;
@@ -337,7 +339,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** Completes when the member has published its attributes to the cluster and may serve clients. */
     public CompletableFuture<Void> published() {
-        return core.published();
+        return published;
     }
 
     /** Completes when this member has been removed from its cluster. It serves no more requests and must stop. */

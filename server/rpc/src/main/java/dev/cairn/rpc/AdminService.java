@@ -229,6 +229,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                     return;
                 }
             }
+            if (!store.quotas().suspended().isEmpty()) {
+                // Their resumption could overwrite this change.
+                refuse(
+                        call,
+                        Status.FAILED_PRECONDITION,
+                        "the quotas of the restored snapshot are suspended until all members respond and support that");
+                return;
+            }
             member.proposer().propose(QuotaEntry.of(quota), Calls.answering(call, result ->
                     (QuotaUsage) QuotaEntry.unlessRefused(result)));
         });

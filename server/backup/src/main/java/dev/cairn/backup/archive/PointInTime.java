@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * Immutable; created by {@link #find}, which reads every group needed, so that damage is detected before anything is
  * written.
  *
- * <p><b>Content.</b> Keys, with their history since the full backup, have the state of the target. Users, roles, alarms
- * and members have the state of the full backup. The leases are those of the full backup and those to which archived
- * keys are attached, with the TTL with which they were granted. A lease that ended before it could be archived gets a
- * TTL of {@link #UNKNOWN_LEASE_SECONDS}. So no key remains for ever without its lease, and leases that ended after the
- * backup end again.
+ * <p><b>Content.</b> Keys, with their history since the full backup, have the state of the target. Quotas, users,
+ * roles, alarms and members have the state of the full backup. The leases are those of the full backup and those to
+ * which archived keys are attached, with the TTL with which they were granted. A lease that ended before it could be
+ * archived gets a TTL of {@link #UNKNOWN_LEASE_SECONDS}. So no key remains for ever without its lease, and leases that
+ * ended after the backup end again.
  *
  * <p><b>Memory.</b> One group, and the leases.
  */

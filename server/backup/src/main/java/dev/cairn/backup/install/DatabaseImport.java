@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.backup.AddedPairs;
 import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
@@ -16,6 +17,7 @@ import dev.cairn.member.version.ServerVersion;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.accounting.QuotaRows;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.snapshot.StoreLoader;
 import dev.cairn.raft.message.IdSet;
@@ -24,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,6 +43,9 @@ import org.slf4j.LoggerFactory;
  * releases did not correct it. A learner in that bucket that {@code meta/confState} lists as a voter has been promoted,
  * and is imported as a voter. {@code confState} is used for nothing else: in a directory that etcd's tool has restored
  * from a snapshot, it describes the former cluster until the first change of members.
+ *
+ * <p><b>Quotas.</b> Backups of earlier releases hold quotas as in force. If etcd has applied entries to such a
+ * database, it has ignored them, so they are imported as suspended.
  */
 final class DatabaseImport {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseImport.class);
@@ -52,6 +58,9 @@ final class DatabaseImport {
     private static final String META_BUCKET = "meta";
 
     private static final byte[] CONFIGURATION = "confState".getBytes(US_ASCII);
+
+    /** The term of a cluster that has not had a leader yet. */
+    private static final long FOUNDING_TERM = 1;
 
     /** The first release that wrote its version to the file. */
     private static final String VERSIONED_SINCE = "3.6.0";
@@ -137,9 +146,15 @@ final class DatabaseImport {
         }
         IdSet voters = voters();
         for (Table table : Table.values()) {
-            each(
-                    file.root().bucket(table.bucket()),
-                    (key, value) -> loader.pair(table, key, table == Table.MEMBERS ? promoted(value, voters) : value));
+            BoltBucket bucket = file.root().bucket(table.bucket());
+            if (table == Table.CLUSTER && hasEtcdApplied()) {
+                importWithSuspendedQuotas(bucket);
+            } else {
+                each(
+                        bucket,
+                        (key, value) ->
+                                loader.pair(table, key, table == Table.MEMBERS ? promoted(value, voters) : value));
+            }
         }
         DiskReserve reserve = DiskReserve.before(database.toAbsolutePath().resolveSibling("."), file.sizeBytes());
         each(file.root().bucket(KEY_BUCKET), (key, value) -> {
@@ -159,6 +174,27 @@ final class DatabaseImport {
                 .addKeyValue("took", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos) + "ms")
                 .log();
         return applied;
+    }
+
+    /** etcd's restore tool also commits to the file, but leaves the term of the founding entries. */
+    private boolean hasEtcdApplied() throws IOException {
+        BoltBucket meta = file.root().bucket(META_BUCKET);
+        byte[] term = meta == null ? null : meta.get("term".getBytes(US_ASCII));
+        return file.isWrittenByBbolt()
+                && term != null
+                && term.length == Long.BYTES
+                && ByteBuffer.wrap(term).getLong() > FOUNDING_TERM;
+    }
+
+    private void importWithSuspendedQuotas(@Nullable BoltBucket cluster) throws IOException {
+        Map<byte[], byte[]> pairs = AddedPairs.none();
+        each(
+                cluster,
+                (key, value) -> pairs.putIfAbsent(
+                        QuotaRows.suspend(ByteString.copyFrom(key)).toByteArray(), value));
+        for (Map.Entry<byte[], byte[]> pair : pairs.entrySet()) {
+            loader.pair(Table.CLUSTER, pair.getKey(), pair.getValue());
+        }
     }
 
     private IdSet voters() throws IOException {

@@ -11,6 +11,7 @@ import dev.cairn.peers.PeerNetwork;
 import dev.cairn.peers.PeerTransport;
 import dev.cairn.peers.RaftHost;
 import dev.cairn.peers.SnapshotSink;
+import dev.cairn.peers.SnapshotSource;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
@@ -115,16 +116,17 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
 
     @Override
     public void send(List<Message> all) {
-        List<Message> messages =
-                fence.excludesAny() ? all.stream().filter(this::passesFence).toList() : all;
-        List<Message> plain = messages;
-        for (Message message : messages) {
-            if (message.type() == MessageType.SNAP) {
-                if (plain == messages) {
-                    plain = new ArrayList<>(messages);
-                    plain.removeIf(other -> other.type() == MessageType.SNAP);
+        List<Message> plain = new ArrayList<>(all.size());
+        for (Message wanted : all) {
+            Message message = fence.outgoing(wanted);
+            if (message == null) {
+                if (wanted.type() == MessageType.SNAP) {
+                    inbox.snapshotLost(wanted.to());
                 }
-                snapshots.outgoing().send(message, transport::sendSnapshot);
+            } else if (message.type() == MessageType.SNAP) {
+                snapshots.outgoing().send(message, this::sendSnapshot);
+            } else {
+                plain.add(message);
             }
         }
         if (!plain.isEmpty()) {
@@ -132,12 +134,20 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         }
     }
 
-    private boolean passesFence(Message message) {
-        boolean excluded = fence.excludes(message.to());
-        if (excluded && message.type() == MessageType.SNAP) {
-            inbox.snapshotLost(message.to());
+    /** Asks the fence again, because a quota may have been set before the snapshot's content was fixed. */
+    private void sendSnapshot(SnapshotSource snapshot) {
+        long member = snapshot.message().to();
+        if (fence.allowsSnapshot(member)) {
+            transport.sendSnapshot(snapshot);
+        } else {
+            snapshot.release(false);
+            inbox.snapshotLost(member);
         }
-        return !excluded;
+    }
+
+    /** Whether the member is connected, and can put suspended quotas in force. */
+    public boolean resumesQuotas(long memberId) {
+        return fence.resumes(memberId) && isActive(memberId);
     }
 
     @Override
@@ -184,8 +194,8 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         }
 
         @Override
-        public void reportQuotaSupport(long id, boolean supported) {
-            fence.report(id, supported);
+        public void reportQuotaSupport(long id, QuotaSupport support) {
+            fence.report(id, support);
         }
 
         @Override

@@ -47,7 +47,7 @@ public final class PeerLinks implements AutoCloseable {
     private final PeerClient client;
     private final PeerQueries queries;
     private final AppendTraffic traffic = new AppendTraffic();
-    private @Nullable PeerConnections connections;
+    private volatile @Nullable PeerConnections connections;
 
     /** @param onRemoved called, possibly more than once, when another member reports that this one has been removed */
     public PeerLinks(
@@ -89,6 +89,12 @@ public final class PeerLinks implements AutoCloseable {
 
     public PeerVersions versions(long self) {
         return new PeerVersions(queries, self, VERSION_LIMIT);
+    }
+
+    /** Whether the member is connected, and can put suspended quotas in force. */
+    public boolean resumesQuotas(long memberId) {
+        PeerConnections current = connections;
+        return current != null && current.resumesQuotas(memberId);
     }
 
     /** Reaches the leader's lessor, on this member or another one. */

@@ -1,16 +1,28 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.peers.RaftHost.QuotaSupport;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps members that do not enforce the quotas of prefixes out of the cluster while it has any: they would apply writes
- * that the others refuse. No message goes to them or is taken from them. Thread-safe.
+ * Keeps the quotas of prefixes away from members that do not enforce them, and would apply writes that the others
+ * refuse. Thread-safe.
+ *
+ * <ul>
+ *   <li>While a quota is in force, no message goes to such a member or is taken from it.
+ *   <li>Afterwards it gets a snapshot in place of the first entry that changes a quota. So it skips the part of the log
+ *       in which writes were refused.
+ *   <li>A member that has not yet said what it supports gets neither such an entry nor a snapshot with quotas.
+ * </ul>
  */
 public final class QuotaFence {
     private static final Logger LOG = LoggerFactory.getLogger(QuotaFence.class);
@@ -18,34 +30,70 @@ public final class QuotaFence {
     private final Cluster cluster;
     private final BooleanSupplier hasQuotas;
 
-    /** The members without support, and whether their exclusion was logged. */
-    private final Map<Long, AtomicBoolean> lacking = new ConcurrentHashMap<>();
+    /** What each member has said in its latest request. */
+    private final Map<Long, QuotaSupport> support = new ConcurrentHashMap<>();
+
+    /** The members whose exclusion was logged. */
+    private final Set<Long> logged = ConcurrentHashMap.newKeySet();
 
     public QuotaFence(Cluster cluster, BooleanSupplier hasQuotas) {
         this.cluster = cluster;
         this.hasQuotas = hasQuotas;
     }
 
-    void report(long member, boolean supported) {
-        if (supported) {
-            lacking.remove(member);
-        } else if (cluster.view().member(member) != null) {
-            lacking.computeIfAbsent(member, id -> new AtomicBoolean());
+    void report(long member, QuotaSupport said) {
+        if (cluster.view().member(member) != null && support.put(member, said) != said) {
+            logged.remove(member);
         }
     }
 
-    boolean excludesAny() {
-        return !lacking.isEmpty() && hasQuotas.getAsBoolean();
+    boolean resumes(long member) {
+        return support.get(member) == QuotaSupport.RESUMES;
     }
 
+    /** Whether messages from and to the member are dropped. */
     boolean excludes(long member) {
-        AtomicBoolean logged = excludesAny() ? lacking.get(member) : null;
-        if (logged != null && !logged.getAndSet(true)) {
+        if (!hasQuotas.getAsBoolean() || support.get(member) != QuotaSupport.NONE) {
+            return false;
+        }
+        if (logged.add(member)) {
             LOG.atError()
                     .setMessage("ignoring a member that does not enforce prefix quotas; run Cairn there, or remove it")
                     .addKeyValue("remote-peer-id", Long.toHexString(member))
                     .log();
         }
-        return logged != null;
+        return true;
+    }
+
+    /** Whether the member may get a snapshot of the store as it is now. */
+    boolean allowsSnapshot(long member) {
+        return !hasQuotas.getAsBoolean() || enforces(support.get(member));
+    }
+
+    /** The message to send in place of this one, which is usually the same; null for none. */
+    @Nullable
+    Message outgoing(Message message) {
+        QuotaSupport said = support.get(message.to());
+        if (enforces(said)) {
+            return message;
+        }
+        if (excludes(message.to()) || message.type() == MessageType.SNAP && !allowsSnapshot(message.to())) {
+            return null;
+        }
+        if (message.type() != MessageType.APP || message.entries().stream().noneMatch(QuotaEntry::is)) {
+            return message;
+        }
+        // The core learns from the response where the member stands, as after any append.
+        return said == null
+                ? null
+                : Message.builder(MessageType.SNAP)
+                        .from(message.from())
+                        .to(message.to())
+                        .term(message.term())
+                        .build();
+    }
+
+    private static boolean enforces(@Nullable QuotaSupport said) {
+        return said != null && said != QuotaSupport.NONE;
     }
 }

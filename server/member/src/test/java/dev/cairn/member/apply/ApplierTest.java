@@ -12,11 +12,13 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.TimeToLive;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.mvcc.Table;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.cairnpb.QuotaUsage;
@@ -40,6 +42,7 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -218,6 +221,52 @@ class ApplierTest {
         assertThat(member.apply(put("a2", "2"))).isInstanceOf(QuotaRefusal.class);
         assertThat(member.contents()).containsExactly("a1=1");
         assertThat(member.noSpaceAlarmsProposed).isZero();
+    }
+
+    @Test
+    void shouldRefuseNothingByASuspendedQuotaUntilAnEntrySetsIt() {
+        PrefixQuota quota =
+                PrefixQuota.newBuilder().setPrefix(bytes("a")).setMaxKeys(1).build();
+        member.store.put(Table.CLUSTER, bytes("cairn/suspended-quota/a"), quota.toByteString());
+        member.store.quotas().restore(member.store);
+        assertThat(member.store.quotas().suspended()).containsExactly(quota);
+        member.apply(put("a1", "1"));
+        assertThat(member.apply(put("a2", "2"))).isInstanceOf(PutResponse.class);
+
+        member.apply(QuotaEntry.of(quota));
+        assertThat(member.apply(put("a3", "3"))).isInstanceOf(QuotaRefusal.class);
+
+        member.apply(QuotaEntry.of(quota.toBuilder().clearMaxKeys().build()));
+        member.store.quotas().restore(member.store);
+        assertThat(member.store.quotas().suspended()).isEmpty();
+    }
+
+    /** Read as an {@code InternalRaftRequest}, the empty value of such an entry would be a put. */
+    @Test
+    void shouldChangeNoKeyForARequestToTheV2Store() throws Exception {
+        applyV2("SYNC", "", "");
+        applyV2("PUT", "/1/key", "value");
+
+        assertThat(member.store.currentRevision()).isOne();
+        assertDurable(2);
+    }
+
+    @Test
+    void shouldTakeTheClusterVersionFromARequestToTheV2Store() throws Exception {
+        applyV2("PUT", "/0/version", "3.5.0");
+
+        assertThat(member.store.get(Table.CLUSTER, bytes("clusterVersion"))).isEqualTo(bytes("3.5.0"));
+    }
+
+    private void applyV2(String method, String path, String value) throws IOException {
+        ByteString.Output data = ByteString.newOutput();
+        CodedOutputStream out = CodedOutputStream.newInstance(data);
+        out.writeUInt64(1, 7);
+        out.writeString(2, method);
+        out.writeString(3, path);
+        out.writeString(4, value);
+        out.flush();
+        member.applier.apply(new Entry(ApplyFixture.TERM, ++member.index, EntryType.NORMAL, data.toByteString()));
     }
 
     private void assertDurable(long index) {

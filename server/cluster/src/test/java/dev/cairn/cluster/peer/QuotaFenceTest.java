@@ -1,0 +1,90 @@
+package dev.cairn.cluster.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.peers.RaftHost.QuotaSupport;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RequestHeader;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class QuotaFenceTest {
+    private static final long PEER = 2;
+    private static final Message PUT = append(InternalRaftRequest.newBuilder().setPut(PutRequest.getDefaultInstance()));
+    private static final Message QUOTA = append(QuotaEntry.of(PrefixQuota.getDefaultInstance()));
+    private static final Message SNAPSHOT = to(MessageType.SNAP).build();
+
+    private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
+    private final QuotaFence fence;
+    private boolean hasQuotas;
+
+    QuotaFenceTest() {
+        Cluster cluster = new Cluster(new MemberIdentity(1, 1), store);
+        cluster.add(new Member(PEER, List.of("http://127.0.0.1:2380"), false, "peer", List.of()));
+        fence = new QuotaFence(cluster, () -> hasQuotas);
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    @Test
+    void shouldWithholdQuotasFromAMemberThatHasNotSaidWhatItSupports() {
+        hasQuotas = true;
+
+        assertThat(fence.outgoing(PUT)).isSameAs(PUT);
+        assertThat(fence.outgoing(QUOTA)).isNull();
+        assertThat(fence.outgoing(SNAPSHOT)).isNull();
+        assertThat(fence.resumes(PEER)).isFalse();
+    }
+
+    @Test
+    void shouldExcludeAnEtcdAndLaterReplaceTheEntriesOfQuotasByASnapshot() {
+        fence.report(PEER, QuotaSupport.NONE);
+        hasQuotas = true;
+        assertThat(fence.excludes(PEER)).isTrue();
+        assertThat(fence.outgoing(PUT)).isNull();
+
+        hasQuotas = false;
+
+        assertThat(fence.outgoing(PUT)).isSameAs(PUT);
+        assertThat(fence.outgoing(QUOTA)).isEqualTo(SNAPSHOT);
+    }
+
+    @Test
+    void shouldSendEverythingToAnEarlierReleaseButNotResumeQuotasBesideIt() {
+        fence.report(PEER, QuotaSupport.ENFORCES);
+        hasQuotas = true;
+
+        assertThat(fence.outgoing(QUOTA)).isSameAs(QUOTA);
+        assertThat(fence.outgoing(SNAPSHOT)).isSameAs(SNAPSHOT);
+        assertThat(fence.resumes(PEER)).isFalse();
+    }
+
+    private static Message append(InternalRaftRequest.Builder request) {
+        request.setHeader(RequestHeader.newBuilder().setID(9));
+        return to(MessageType.APP)
+                .entries(List.of(
+                        new Entry(3, 1, EntryType.NORMAL, request.build().toByteString())))
+                .build();
+    }
+
+    private static Message.Builder to(MessageType type) {
+        return Message.builder(type).from(1).to(PEER).term(3);
+    }
+}
