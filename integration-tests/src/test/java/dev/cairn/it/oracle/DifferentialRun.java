@@ -117,7 +117,7 @@ final class DifferentialRun implements AutoCloseable {
                         .setStartRevision(source.revision() + 1 + random.nextInt(FUTURE_MAX))
                         .build();
             }
-            lane.create(request);
+            lane.create(lane.withoutRace(request));
         } else if (dice < 9 && !lane.live.isEmpty()) {
             lane.cancel(new ArrayList<>(lane.live).get(random.nextInt(lane.live.size())));
         } else {
@@ -177,6 +177,20 @@ final class DifferentialRun implements AutoCloseable {
         LanePair(int number) {
             this.number = number;
             this.future = number == LANES - 1;
+        }
+
+        /**
+         * A lane that waits for a future revision cannot be settled before a compaction. So it must have no watcher
+         * that still reads the history: whether the compaction cancels that one would depend on timing.
+         */
+        WatchCreateRequest withoutRace(WatchCreateRequest request) {
+            long start = request.getStartRevision();
+            if (start > source.revision()) {
+                settle();
+            } else if (!canSettle() && start >= source.compacted()) {
+                return request.toBuilder().clearStartRevision().build();
+            }
+            return request;
         }
 
         void create(WatchCreateRequest request) {
