@@ -76,7 +76,7 @@
           <include>org/lmdbjava/native/*-linux-gnu.so</include>
           <include>jni/x86_64-Linux/*</include>
           <include>jni/aarch64-Linux/*</include>
-          <include>META-INF/native/*.so</include>
+          <include>META-INF/native/*epoll*.so</include>
           <include>linux/amd64/libzstd-jni-*.so</include>
           <include>linux/aarch64/libzstd-jni-*.so</include>
         </includes>

@@ -33,6 +33,8 @@
           <!-- Module descriptors, and variants for a newer Java that nothing here needs. -->
           <exclude>**/module-info.class</exclude>
           <exclude>META-INF/versions/**</exclude>
+          <!-- BoringSSL. All TLS is the JDK's. -->
+          <exclude>META-INF/native/*tcnative*</exclude>
           <!-- Bouncy Castle as a provider for the JDK, which is not used. These were a quarter of all entries. -->
           <exclude>org/bouncycastle/jcajce/**</exclude>
           <exclude>org/bouncycastle/jce/**</exclude>
