@@ -75,6 +75,9 @@ public final class LmdbBackend implements Backend {
     /** The data file, once another backend has replaced it on disk. */
     private volatile @Nullable RetiredFile replacedFile;
 
+    /** Why the name of a defragmented data file may not be durable. A crash could then bring the old file back. */
+    private volatile @Nullable IOException swapSyncFailure;
+
     /** What the last defragmentation has left to release. */
     private volatile Retired previous = () -> {};
 
@@ -197,6 +200,10 @@ public final class LmdbBackend implements Backend {
 
     @Override
     public WriteTxn write() {
+        IOException failure = swapSyncFailure;
+        if (failure != null) {
+            throw new BackendException("cannot sync " + directory + " after a defragmentation", failure);
+        }
         LmdbEnvironment entered = enter();
         try {
             return new LmdbWriteTxn(this, entered);
@@ -259,13 +266,22 @@ public final class LmdbBackend implements Backend {
         LmdbEnvironment before = enter();
         try {
             swap(copy, openCopy(copy, pace));
-            Directories.sync(directory);
+            syncSwap();
             removeCopy(copy);
             return previous;
         } catch (IOException e) {
             throw new BackendException("cannot finish the swap in " + directory, e);
         } finally {
             before.leave();
+        }
+    }
+
+    private void syncSwap() throws IOException {
+        try {
+            Directories.sync(directory);
+        } catch (IOException e) {
+            swapSyncFailure = e;
+            throw e;
         }
     }
 
