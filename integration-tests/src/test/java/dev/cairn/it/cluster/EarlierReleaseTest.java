@@ -61,17 +61,49 @@ class EarlierReleaseTest {
         }
     }
 
+    private interface Writes {
+        /** Returns when the leader has {@link #MISSED} more entries. */
+        void outrunLog(int leader) throws Exception;
+    }
+
     @TempDir
     Path directory;
 
     @Test
     void shouldMoveFrom36AndBack() throws Exception {
-        try (Group group = found(Release.V36)) {
-            moveAndReturn(group, Release.V36, () -> {});
+        moveDataAndReturn(Release.V36);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("mixes")
+    void shouldMoveFrom35AndBack() throws Exception {
+        moveDataAndReturn(Release.V35);
+    }
+
+    private void moveDataAndReturn(Release release) throws Exception {
+        try (Group group = found(release)) {
+            long lease = group.client(0).grant(3600);
+            group.client(1).put("leased", "v", lease);
+            group.ctlUntilDone(2, "user", "add", "somebody", "--no-password");
+            moveAndReturn(
+                    group, release, () -> {}, leader -> group.client(leader).putMany("missed-" + leader + "-", MISSED));
+            for (int i = 0; i < 3; i++) {
+                group.client(i).put("back-" + i, "v", 0);
+                assertThat(group.client(i).values("missed-", "missed.")).hasSize(2 * MISSED);
+                assertThat(group.client(i).timeToLive(lease).getKeysCount()).isOne();
+                assertThat(group.ctlUntilDone(i, "user", "list")).isEqualTo("somebody\n");
+                assertThat(group.ctlUntilDone(i, "member", "list"))
+                        .contains(
+                                group.member(0).clientUrl(),
+                                group.member(1).clientUrl(),
+                                group.member(2).clientUrl());
+            }
             group.awaitEqualStores();
         }
     }
 
+    /** The check of the clients' history accounts for every revision, so only they write keys. */
     @ParameterizedTest
     @EnumSource
     @Tag("long")
@@ -80,7 +112,12 @@ class EarlierReleaseTest {
         long seed = Seed.choose();
         try (Group group = found(release);
                 Load load = Load.start(group.targets(), seed)) {
-            moveAndReturn(group, release, () -> load.awaitMore(RESPONSES, Group.LIMIT));
+            moveAndReturn(group, release, () -> load.awaitMore(RESPONSES, Group.LIMIT), leader -> {
+                long index = group.client(leader).status().getRaftIndex() + MISSED;
+                await("more entries")
+                        .atMost(Group.LIMIT)
+                        .until(() -> group.client(leader).status().getRaftIndex() > index);
+            });
             System.out.println(load.finish(Group.LIMIT));
             group.awaitEqualStores();
         } catch (AssertionError e) {
@@ -149,16 +186,13 @@ class EarlierReleaseTest {
     }
 
     /** @param settle runs after each step */
-    private static void moveAndReturn(Group group, Release release, Runnable settle) throws Exception {
-        long lease = group.client(0).grant(3600);
-        group.client(1).put("leased", "v", lease);
-        group.ctlUntilDone(2, "user", "add", "somebody", "--no-password");
+    private static void moveAndReturn(Group group, Release release, Runnable settle, Writes writes) throws Exception {
         awaitClusterVersion(group, 0, release.version);
         takeOver(group, 0);
         settle.run();
-        catchUpBySnapshot(group, 1, 0);
+        catchUpBySnapshot(group, 1, 0, writes);
         settle.run();
-        catchUpBySnapshot(group, 0, 1);
+        catchUpBySnapshot(group, 0, 1, writes);
         settle.run();
 
         // While one member is an etcd, the cluster keeps its version, and the way back needs no downgrade.
@@ -181,24 +215,12 @@ class EarlierReleaseTest {
             giveBack(group, i, Release.V36);
             settle.run();
         }
-        for (int i = 0; i < 3; i++) {
-            group.client(i).put("back-" + i, "v", 0);
-            assertThat(group.client(i).values("missed-", "missed.")).hasSize(2 * MISSED);
-            assertThat(group.client(i).timeToLive(lease).getKeysCount()).isOne();
-            assertThat(group.ctlUntilDone(i, "user", "list")).isEqualTo("somebody\n");
-            assertThat(group.ctlUntilDone(i, "member", "list"))
-                    .contains(
-                            group.member(0).clientUrl(),
-                            group.member(1).clientUrl(),
-                            group.member(2).clientUrl());
-        }
-        group.client(0).revoke(lease);
     }
 
-    private static void catchUpBySnapshot(Group group, int away, int leader) throws Exception {
+    private static void catchUpBySnapshot(Group group, int away, int leader, Writes writes) throws Exception {
         group.makeLeader(leader);
         group.member(away).kill();
-        group.client(leader).putMany("missed-" + away + "-", MISSED);
+        writes.outrunLog(leader);
         group.start(away);
         assertThat(group.member(away).log()).contains("receiving database snapshot");
         // A member of etcd 3.5 or 3.6 writes this to the v2 store that it has loaded from the snapshot.
@@ -208,8 +230,7 @@ class EarlierReleaseTest {
                 "update",
                 group.id(2),
                 "--peer-urls=" + group.member(2).peerUrl());
-        assertThat(group.client(away).values("missed-" + away, "missed-" + away + "."))
-                .hasSize(MISSED);
+        group.ctlUntilDone(away, "get", "any");
     }
 
     private static void takeOver(Group group, int member) {
