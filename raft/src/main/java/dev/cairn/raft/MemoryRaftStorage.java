@@ -6,6 +6,7 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryRaftStorage implements RaftStorage {
     private HardState hardState = HardState.EMPTY;
     private Snapshot snapshot = Snapshot.EMPTY;
+
+    /** The older entries, and those that follow them. */
+    private PackedEntries packed = new PackedEntries(1);
+
     private final EntryBuffer entries = new EntryBuffer(1);
 
     /** The term of the entry before the first one. */
@@ -37,32 +42,56 @@ public final class MemoryRaftStorage implements RaftStorage {
 
     @Override
     public List<Entry> entries(long low, long high, long bytesMax) throws StorageException {
-        if (low < entries.firstIndex()) {
-            throw StorageException.compacted(low, entries.firstIndex());
+        if (low < firstIndex()) {
+            throw StorageException.compacted(low, firstIndex());
         }
         if (high > lastIndex() + 1) {
             throw StorageException.unavailable(high - 1, lastIndex());
         }
-        return entries.slice(low, high, bytesMax);
+        if (low >= entries.firstIndex()) {
+            return entries.slice(low, high, bytesMax);
+        }
+        List<Entry> slice = new ArrayList<>();
+        long taken = 0;
+        for (long index = low; index < high; index++) {
+            taken += encodedBytes(index);
+            if (taken > bytesMax && index > low) {
+                break;
+            }
+            slice.add(isPacked(index) ? packed.get(index) : entries.get(index));
+        }
+        return List.copyOf(slice);
+    }
+
+    private boolean isPacked(long index) {
+        return index < entries.firstIndex();
+    }
+
+    private long encodedBytes(long index) {
+        return isPacked(index) ? packed.encodedBytes(index) : entries.get(index).encodedBytes();
+    }
+
+    private long termOf(long index) {
+        return isPacked(index) ? packed.term(index) : entries.get(index).term();
     }
 
     @Override
     public long term(long index) throws StorageException {
-        if (index == entries.firstIndex() - 1) {
+        if (index == firstIndex() - 1) {
             return termBefore;
         }
-        if (index < entries.firstIndex()) {
-            throw StorageException.compacted(index, entries.firstIndex());
+        if (index < firstIndex()) {
+            throw StorageException.compacted(index, firstIndex());
         }
         if (index > lastIndex()) {
             throw StorageException.unavailable(index, lastIndex());
         }
-        return entries.get(index).term();
+        return termOf(index);
     }
 
     @Override
     public long firstIndex() {
-        return entries.firstIndex();
+        return packed.firstIndex();
     }
 
     @Override
@@ -77,11 +106,26 @@ public final class MemoryRaftStorage implements RaftStorage {
 
     /** The encoded size of the entries, without the snapshot. */
     public long bytes() {
-        return entries.bytes();
+        return packed.bytes() + entries.bytes();
     }
 
     /**
-     * Appends entries with consecutive indexes. Entries that are already compacted are skipped. Existing entries at the
+     * Counts the entries from {@code last} backwards, up to {@code countMax} entries and {@code bytesMax} encoded bytes.
+     */
+    public long countNewest(long last, long countMax, long bytesMax) {
+        long count = 0;
+        long bytes = 0;
+        for (; count < countMax && last - count >= firstIndex(); count++) {
+            bytes += encodedBytes(last - count);
+            if (bytes > bytesMax) {
+                break;
+            }
+        }
+        return count;
+    }
+
+    /**
+     * Appends entries with consecutive indexes. Entries that are already compacted or packed are skipped. Existing entries at the
      * same and higher indexes are replaced.
      *
      * @throws IllegalStateException if the entries would leave a gap
@@ -113,6 +157,7 @@ public final class MemoryRaftStorage implements RaftStorage {
         }
         snapshot = newer;
         termBefore = newer.metadata().term();
+        packed = new PackedEntries(newer.metadata().index() + 1);
         entries.reset(newer.metadata().index() + 1);
         return true;
     }
@@ -140,20 +185,34 @@ public final class MemoryRaftStorage implements RaftStorage {
     }
 
     /**
+     * Packs the entries up to and including an index, which must already be applied. They then cause no work for the
+     * garbage collector, but each read copies them.
+     */
+    public void pack(long index) {
+        long first = entries.firstIndex();
+        long last = Math.min(index, lastIndex());
+        for (long next = first; next <= last; next++) {
+            packed.add(entries.get(next));
+        }
+        entries.dropBefore(Math.max(first, last + 1));
+    }
+
+    /**
      * Removes all entries up to and including an index, which must already be applied.
      *
      * @return whether any entries were removed
      * @throws IllegalStateException if the index is beyond the log
      */
     public boolean compact(long index) {
-        if (index < entries.firstIndex()) {
+        if (index < firstIndex()) {
             return false;
         }
         if (index > lastIndex()) {
             throw new IllegalStateException("compact " + index + " is out of bound lastindex(" + lastIndex() + ")");
         }
-        termBefore = entries.get(index).term();
-        entries.dropBefore(index + 1);
+        termBefore = termOf(index);
+        packed.dropBefore(index + 1);
+        entries.dropBefore(Math.max(entries.firstIndex(), index + 1));
         return true;
     }
 }

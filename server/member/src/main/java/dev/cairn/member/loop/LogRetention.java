@@ -13,16 +13,20 @@ import java.util.function.Supplier;
  * takes far longer, so these entries are kept within a limit of bytes:
  *
  * <ul>
- *   <li>the configured number of the newest ones;
+ *   <li>the configured number of the newest ones, and no more than 16 MiB unless that number is above the default;
  *   <li>those after a snapshot in flight ({@link LogPins});
  *   <li>on the leader, those that a slow or stopped follower lacks. They are the first to go at the limit.
  * </ul>
  *
+ * <p>They are packed, so that they do not become garbage in the old generation of the heap.
+ *
  * <p>Confined to the Raft loop.
  */
 final class LogRetention {
-    /** How many applied entries may gather in memory before the next compaction. */
+    /** How much may gather in memory before the next compaction. */
     private static final long COMPACT_EVERY_ENTRIES = 1000;
+
+    private static final long COMPACT_EVERY_BYTES = 2L << 20;
 
     /** etcd's default. A lower number asks for a short log, so nothing more is kept for slow followers. */
     private static final long DEFAULT_RETAINED_ENTRIES = ServerConfig.SNAPSHOT_CATCHUP_ENTRIES_DEFAULT;
@@ -30,10 +34,10 @@ final class LogRetention {
     private static final long RETAINED_BYTES_MAX = HeapShare.QUEUE_BYTES_MAX;
 
     /**
-     * The limit for a member without peers, where these entries are never requested. A thousand large entries would
-     * outlive the young generation of the heap.
+     * The newest entries serve only a follower that is behind when the leader changes. A few seconds of writes are
+     * enough for that, and 5000 pods would take 60 MB on every member.
      */
-    private static final long ALONE_BYTES_MAX = 2L << 20;
+    private static final long NEWEST_BYTES_MAX = Math.min(16L << 20, RETAINED_BYTES_MAX / 2);
 
     private final MemoryRaftStorage storage;
     private final long retainedEntries;
@@ -41,6 +45,7 @@ final class LogRetention {
     private final LogPins pins;
     private final Supplier<Collection<PeerProgress>> progress;
     private long compactedAt;
+    private long bytesAfterCompaction;
 
     /** @param progress of all members; empty unless this one is the leader */
     LogRetention(
@@ -63,19 +68,22 @@ final class LogRetention {
     /** The log was replaced by a snapshot at this index. */
     void onRestored(long index) {
         compactedAt = index;
+        bytesAfterCompaction = 0;
     }
 
     /** A batch was applied, up to this index. */
     void onApplied(long applied, ConfState members, long nowNanos) {
         boolean alone = members.voters().size() + members.learners().size() == 1;
-        boolean due = applied - compactedAt >= compactEvery;
-        long bytesMax = alone ? ALONE_BYTES_MAX : RETAINED_BYTES_MAX;
-        if (!due && bytes() <= bytesMax) {
+        if (!alone) {
+            storage.pack(applied);
+        }
+        boolean due = applied - compactedAt >= compactEvery || bytes() - bytesAfterCompaction > COMPACT_EVERY_BYTES;
+        if (!due && bytes() <= RETAINED_BYTES_MAX) {
             // The usual case. It avoids taking the lock of the pins.
             return;
         }
         long pinned = pins.least(nowNanos);
-        long limit = pinned < applied ? HeapShare.HELD_BYTES_MAX : bytesMax;
+        long limit = pinned < applied ? HeapShare.HELD_BYTES_MAX : RETAINED_BYTES_MAX;
         if (!due && bytes() <= limit) {
             return;
         }
@@ -83,14 +91,24 @@ final class LogRetention {
         // The storage needs a snapshot at this index before it drops the entries.
         storage.createSnapshot(applied, members, ByteString.EMPTY);
         if (!alone) {
-            storage.compact(Math.min(slowest(applied) - retainedEntries, pinned));
-            if (bytes() > bytesMax) {
-                storage.compact(Math.min(applied - retainedEntries, pinned));
+            long dispensable = Math.min(beforeNewest(applied), pinned);
+            storage.compact(Math.min(dispensable, slowest(applied)));
+            if (bytes() > RETAINED_BYTES_MAX) {
+                storage.compact(dispensable);
             }
         }
         if (alone || bytes() > limit) {
             storage.compact(applied);
         }
+        bytesAfterCompaction = alone ? 0 : bytes();
+    }
+
+    /** The index before the newest entries, which every member keeps. */
+    private long beforeNewest(long applied) {
+        return applied
+                - (retainedEntries > DEFAULT_RETAINED_ENTRIES
+                        ? retainedEntries
+                        : storage.countNewest(applied, retainedEntries, NEWEST_BYTES_MAX));
     }
 
     /** The last index of the slowest follower that the log can still serve; at most the applied one. */

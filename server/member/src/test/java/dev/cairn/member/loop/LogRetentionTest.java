@@ -50,19 +50,38 @@ class LogRetentionTest {
 
         match = storage.lastIndex();
         apply(retention, 1000, 300);
-        assertThat(kept()).isEqualTo(RETAINED + 1000);
+        assertThat(kept()).isEqualTo(RETAINED);
     }
 
     @Test
     void shouldGiveUpOnlyThatFollowerAtTheLimit() {
         LogRetention retention = retention(RETAINED);
-        while (storage.firstIndex() == 1) {
-            apply(retention, 1, 4000);
+        while (storage.firstIndex() <= match + 1) {
+            apply(retention, 1, 2000);
         }
         assertThat(kept()).isEqualTo(RETAINED);
 
-        apply(retention, 3000, 4000);
+        apply(retention, 3000, 300);
         assertThat(kept()).isEqualTo(RETAINED);
+    }
+
+    @Test
+    void shouldKeepFewerLargeEntriesIfNoFollowerLacksThem() {
+        match = Long.MAX_VALUE - 1;
+        LogRetention retention = retention(RETAINED);
+        apply(retention, 2000, 12_000);
+        for (int i = 0; i < 5000; i++) {
+            apply(retention, 1, 12_000);
+            assertThat(storage.bytes()).isBetween(15L << 20, 19L << 20);
+        }
+    }
+
+    @Test
+    void shouldKeepAsManyLargeEntriesAsAHigherSettingAsksFor() {
+        match = Long.MAX_VALUE - 1;
+        apply(retention(RETAINED + 1), 7000, 6000);
+
+        assertThat(kept()).isGreaterThan(RETAINED);
     }
 
     @Test
