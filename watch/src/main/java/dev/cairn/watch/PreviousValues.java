@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PreviousValues {
     /** The maximum total size of the encodings that are kept for further watchers. */
-    private static final long KEPT_BYTES_MAX = 4 << 20;
+    private static final long KEPT_BYTES_MAX = 1 << 20;
 
     /** The maximum size of the encodings that one response holds until the transport takes them. */
     private static final long RESPONSE_BYTES_KEPT = 1 << 20;
@@ -38,18 +38,24 @@ final class PreviousValues {
         if (known != null) {
             return previous(shared.event()) == null ? shared.encoded() : known;
         }
-        ByteString bytes = encodeOnce(shared);
-        if (bytes != shared.encoded()) {
-            keep(shared, bytes);
+        ByteString keyValue = previousKeyValue(shared);
+        if (keyValue == null) {
+            return shared.encoded();
         }
+        ByteString bytes = shared.encode(keyValue);
+        keep(shared, bytes);
         return bytes;
     }
 
     /** Like {@link #encode}, but does not keep the encoding for further watchers. */
     ByteString encodeOnce(SharedEvent shared) {
-        Revision previous = previous(shared.event());
-        ByteString keyValue = previous == null ? null : log.keyValueAt(previous);
+        ByteString keyValue = previousKeyValue(shared);
         return keyValue == null ? shared.encoded() : shared.encode(keyValue);
+    }
+
+    private @Nullable ByteString previousKeyValue(SharedEvent shared) {
+        Revision previous = previous(shared.event());
+        return previous == null ? null : log.keyValueAt(previous);
     }
 
     /** The length of the result of {@link #encode}. */
