@@ -178,11 +178,19 @@ public final class TxnEvaluator {
     private boolean holds(Compare compare) {
         meter.onRange();
         metered++;
+        boolean oneKey = compare.getRangeEnd().isEmpty() && !compare.getKey().isEmpty();
+        if (oneKey && compare.getTarget() != Compare.CompareTarget.VALUE) {
+            // A guarded update needs one lookup by hash. A cursor would search five sorted tables.
+            KeyState newest = view().newest(compare.getKey());
+            if (newest == null || newest.revision().main() <= current) {
+                return holds(compare, newest == null || newest.tombstone() ? 0 : numberOf(compare, newest));
+            }
+        }
         KeyRange range = KeyRange.of(compare.getKey(), compare.getRangeEnd());
         RangeCursor cursor = view().range(range, current);
         if (!cursor.next()) {
             // A missing value is neither equal nor unequal to any other.
-            return compare.getTarget() != Compare.CompareTarget.VALUE && holds(compare, null);
+            return compare.getTarget() != Compare.CompareTarget.VALUE && holds(compare, 0);
         }
         do {
             if (!holds(compare, cursor)) {
@@ -192,20 +200,45 @@ public final class TxnEvaluator {
         return true;
     }
 
-    private static boolean holds(Compare compare, @Nullable RangeCursor key) {
-        int order = switch (compare.getTarget()) {
-            case VALUE ->
-                key == null
-                        ? 0
-                        : KeyRange.KEY_ORDER.compare(
-                                KeyValues.decode(key.keyValue()).getValue(), compare.getValue());
-            case CREATE -> Long.compare(key == null ? 0 : key.create(), compare.getCreateRevision());
-            case MOD -> Long.compare(key == null ? 0 : key.revision().main(), compare.getModRevision());
-            case VERSION -> Long.compare(key == null ? 0 : key.versionNumber(), compare.getVersion());
-            case LEASE -> Long.compare(key == null ? 0 : key.lease(), compare.getLease());
-            // As in etcd: an unknown target compares as equal, and an unknown result is always true.
-            case UNRECOGNIZED -> 0;
+    private static long numberOf(Compare compare, KeyState key) {
+        return switch (compare.getTarget()) {
+            case CREATE -> key.create();
+            case MOD -> key.revision().main();
+            case VERSION -> key.version();
+            case LEASE -> key.lease();
+            case VALUE, UNRECOGNIZED -> 0;
         };
+    }
+
+    private static boolean holds(Compare compare, RangeCursor key) {
+        return switch (compare.getTarget()) {
+            case VALUE ->
+                isExpected(
+                        compare,
+                        KeyRange.KEY_ORDER.compare(
+                                KeyValues.decode(key.keyValue()).getValue(), compare.getValue()));
+            case CREATE -> holds(compare, key.create());
+            case MOD -> holds(compare, key.mod());
+            case VERSION -> holds(compare, key.versionNumber());
+            case LEASE -> holds(compare, key.lease());
+            case UNRECOGNIZED -> holds(compare, 0);
+        };
+    }
+
+    /** @param number the key's revision, version or lease; 0 if the key does not exist */
+    private static boolean holds(Compare compare, long number) {
+        // As in etcd: an unknown target compares as equal, and an unknown result is always true.
+        long operand = switch (compare.getTarget()) {
+            case CREATE -> compare.getCreateRevision();
+            case MOD -> compare.getModRevision();
+            case VERSION -> compare.getVersion();
+            case LEASE -> compare.getLease();
+            case VALUE, UNRECOGNIZED -> number;
+        };
+        return isExpected(compare, Long.compare(number, operand));
+    }
+
+    private static boolean isExpected(Compare compare, int order) {
         return switch (compare.getResult()) {
             case EQUAL -> order == 0;
             case NOT_EQUAL -> order != 0;
