@@ -6,7 +6,8 @@ import java.util.function.LongSupplier;
 /**
  * Returns memory to the system after a burst of large writes. Such writes reach the old generation, which the serial
  * and parallel collectors let grow to its limit and keep. A full collection shrinks it but stops all requests, so it is
- * requested only while the process is nearly idle, and only if the heap has doubled since the last one.
+ * requested only if the heap has doubled since the last one, and when the process is nearly idle. A process that is
+ * never idle waits an hour for that.
  *
  * <p>Confined to the thread that runs it, every {@link #INTERVAL}.
  */
@@ -18,11 +19,14 @@ final class HeapTrimmer implements Runnable {
 
     private static final long GROWTH_BYTES_MIN = 128 << 20;
 
+    private static final long WAITS_MAX = Duration.ofHours(1).dividedBy(INTERVAL);
+
     private final LongSupplier heapBytes;
     private final LongSupplier cpuNanos;
     private final Runnable collect;
     private long trimmedBytes;
     private long lastCpuNanos;
+    private long waits;
 
     HeapTrimmer(LongSupplier heapBytes, LongSupplier cpuNanos, Runnable collect) {
         this.heapBytes = heapBytes;
@@ -50,7 +54,8 @@ final class HeapTrimmer implements Runnable {
         }
         long before = lastCpuNanos;
         lastCpuNanos = cpuNanos.getAsLong();
-        if (lastCpuNanos - before <= IDLE_CPU_NANOS) {
+        if (lastCpuNanos - before <= IDLE_CPU_NANOS || ++waits > WAITS_MAX) {
+            waits = 0;
             collect.run();
             trimmedBytes = heapBytes.getAsLong();
         }

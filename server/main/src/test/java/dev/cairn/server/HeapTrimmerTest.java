@@ -28,6 +28,20 @@ class HeapTrimmerTest {
     }
 
     @Test
+    void shouldCollectAfterAnHourIfTheProcessIsNeverIdle() {
+        for (int hour = 1; hour <= 2; hour++) {
+            heapMebibytes *= 3;
+            for (int quarterMinute = 0; quarterMinute < 240; quarterMinute++) {
+                run(50);
+            }
+            assertThat(collections).isEqualTo(hour - 1);
+
+            run(50);
+            assertThat(collections).isEqualTo(hour);
+        }
+    }
+
+    @Test
     void shouldLeaveAHeapThatHasGrownLittle() {
         heapMebibytes = 250;
         run(0);
