@@ -1,7 +1,6 @@
 package dev.cairn.raft;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import java.util.ArrayDeque;
@@ -100,16 +99,15 @@ final class PackedEntries {
 
     Entry get(long index) {
         int slot = slot(index);
-        long start = slots[slot + POSITION];
-        byte[] data = new byte[(int) (positionOf(index + 1) - start)];
-        for (int done = 0; done < data.length; ) {
-            int offset = offsetOf(start + done);
-            int length = Math.min(data.length - done, CHUNK_BYTES - offset);
-            System.arraycopy(chunkAt(start + done), offset, data, done, length);
-            done += length;
+        long dataEnd = positionOf(index + 1);
+        ByteString data = ByteString.EMPTY;
+        for (long position = slots[slot + POSITION]; position < dataEnd; ) {
+            int offset = offsetOf(position);
+            int length = (int) Math.min(dataEnd - position, CHUNK_BYTES - offset);
+            data = data.concat(ByteString.copyFrom(chunkAt(position), offset, length));
+            position += length;
         }
-        return new Entry(
-                slots[slot + TERM], index, TYPES[(int) slots[slot + TYPE]], UnsafeByteOperations.unsafeWrap(data));
+        return new Entry(slots[slot + TERM], index, TYPES[(int) slots[slot + TYPE]], data);
     }
 
     /** Removes all entries before an index, which becomes the first index. It may be beyond the last entry. */
