@@ -247,6 +247,11 @@ public final class Proposals implements Proposer {
         }
     }
 
+    /** How long a request may wait for a quorum. */
+    long timeoutNanos() {
+        return timeoutNanos;
+    }
+
     /** The number of pending requests. */
     public int pending() {
         return inFlight.size();

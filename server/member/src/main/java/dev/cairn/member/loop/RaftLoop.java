@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Without a leader, proposals stay in their queue, and fail there when they time out.
  *
  * <p><b>Back-pressure.</b> A slow log or store slows this loop, but never ends the member. While either does not keep
- * up, the loop takes neither proposals nor entries from other members; the senders repeat them, or send a snapshot. If
+ * up, proposals wait, and the loop takes no entries from the leader, which repeats them or sends a snapshot. If
  * the log is blocked for so long that even messages without entries fill its queue, the member takes part in nothing
  * that it would have to write: it drops all messages and does not campaign, and a leader steps down because it
  * processes no responses.
@@ -67,6 +67,7 @@ public final class RaftLoop implements Duty {
     private final Parts parts;
     private final long tickNanos;
     private final LogRetention retention;
+    private final ForwardedProposals forwarded;
     private long nextTickNanos;
     private SoftState softState = new SoftState(0, RaftRole.FOLLOWER);
     private HardState hardState;
@@ -109,6 +110,7 @@ public final class RaftLoop implements Duty {
             long nowNanos) {
         this.retention = new LogRetention(
                 storage, retainedEntries, holds, () -> raft.status().progress().values());
+        this.forwarded = new ForwardedProposals(parts.proposals().timeoutNanos());
         this.memberId = memberId;
         this.raft = raft;
         this.storage = storage;
@@ -134,10 +136,11 @@ public final class RaftLoop implements Duty {
 
     @Override
     public int doWork(long nowNanos) {
-        int work = takeAnswers(nowNanos) + takeMessages() + tick(nowNanos) + propose(nowNanos) + read(nowNanos);
+        int work = takeAnswers(nowNanos) + takeMessages(nowNanos) + tick(nowNanos);
+        work += proposeForwarded() + propose(nowNanos) + read(nowNanos);
         work += parts.control().doWork(raft, softState.leader(), parts.apply().appliedIndex(), !isBehind());
         while (raft.hasReady()) {
-            distribute(raft.ready());
+            distribute(raft.ready(), nowNanos);
             work++;
         }
         return work;
@@ -224,15 +227,15 @@ public final class RaftLoop implements Duty {
         retention.onRestored(metadata.index());
     }
 
-    private int takeMessages() {
+    private int takeMessages(long nowNanos) {
         int work = 0;
         Message message;
         while ((message = parts.inbox().nextMessage()) != null) {
             work++;
-            // The senders repeat dropped messages. Accepting everything would only fill the memory.
-            boolean dropped =
-                    parts.log().isFull() || !message.entries().isEmpty() && isForTheLog(message) && isBehind();
-            if (!dropped) {
+            if (message.type() == MessageType.PROP) {
+                forwarded.add(message, nowNanos);
+                proposeForwarded();
+            } else if (hasRoomFor(message)) {
                 raft.step(message);
             }
         }
@@ -245,8 +248,11 @@ public final class RaftLoop implements Duty {
                                 member -> raft.reportSnapshot(member, true));
     }
 
-    private static boolean isForTheLog(Message message) {
-        return message.type() == MessageType.APP || message.type() == MessageType.PROP;
+    /** The senders repeat dropped messages. Accepting everything would only fill the memory. */
+    private boolean hasRoomFor(Message message) {
+        boolean appends =
+                message.type() == MessageType.APP && !message.entries().isEmpty();
+        return !parts.log().isFull() && !(appends && isBehind());
     }
 
     /**
@@ -274,15 +280,28 @@ public final class RaftLoop implements Duty {
         if (ticking) {
             raft.tick();
         }
-        mayRetryRefused = true;
+        retryProposals(nowNanos);
         parts.proposals().expire(nowNanos);
         parts.reads().expire(nowNanos);
         parts.control().expire(nowNanos);
         return 1;
     }
 
+    private void retryProposals(long nowNanos) {
+        mayRetryRefused = true;
+        forwarded.retry(nowNanos);
+    }
+
+    private boolean mayPropose() {
+        return softState.leader() != 0 && !isBehind();
+    }
+
+    private int proposeForwarded() {
+        return mayPropose() ? forwarded.offerTo(proposal -> raft.step(proposal) == StepOutcome.ACCEPTED) : 0;
+    }
+
     private int propose(long nowNanos) {
-        if (softState.leader() == 0 || isBehind()) {
+        if (!mayPropose()) {
             return 0;
         }
         int work = 0;
@@ -318,9 +337,9 @@ public final class RaftLoop implements Duty {
         return 1;
     }
 
-    private void distribute(Ready ready) {
+    private void distribute(Ready ready, long nowNanos) {
         if (ready.softState() != null) {
-            changeRole(ready.softState());
+            changeRole(ready.softState(), nowNanos);
         }
         if (!ready.hardState().isEmpty()) {
             hardState = ready.hardState();
@@ -398,13 +417,13 @@ public final class RaftLoop implements Duty {
         }
     }
 
-    private void changeRole(SoftState next) {
+    private void changeRole(SoftState next, long nowNanos) {
         boolean leaderChanged = next.leader() != softState.leader();
         softState = next;
         parts.status().leader(next.leader());
         publishSolo();
         if (leaderChanged) {
-            mayRetryRefused = true;
+            retryProposals(nowNanos);
             parts.reads().leaderChanged();
         }
         parts.roles()

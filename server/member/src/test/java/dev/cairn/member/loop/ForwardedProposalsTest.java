@@ -1,0 +1,175 @@
+package dev.cairn.member.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: a proposal of another member survives a change of leader, exactly once and within bounds. Method: run the real
+ * loops of one member by hand. The test plays the other voter.
+ */
+@Timeout(60)
+class ForwardedProposalsTest {
+    private static final long MEMBER = MemberLoops.ID;
+    private static final long OTHER = 9;
+    private static final long TERM = 2;
+    private static final long TIMEOUT_TICKS = 5;
+    private static final ByteString REQUEST = ByteString.copyFromUtf8("request");
+
+    @TempDir
+    private Path directory;
+
+    private final List<Message> sent = new ArrayList<>();
+    private long now = System.nanoTime();
+    private MemberLoops member;
+
+    @BeforeEach
+    void begin() throws IOException {
+        MemberLoops.Setup setup = new MemberLoops.Setup();
+        setup.wal = setup.wal.withoutSync();
+        setup.leader = OTHER;
+        setup.term = TERM;
+        setup.nowNanos = now;
+        setup.timeoutMillis = TIMEOUT_TICKS * MemberLoops.TICK_MILLIS;
+        setup.peers = sent::addAll;
+        member = new MemberLoops(directory, setup);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        member.wal.close();
+        member.store.close();
+    }
+
+    @Test
+    void shouldPassAProposalToTheSuccessorAfterATransfer() throws IOException {
+        beginTransfer();
+        receive(proposal(REQUEST));
+        tick(1);
+        receive(fromOther(MessageType.VOTE, TERM + 2).log(TERM + 1, 2).context(transferContext()));
+        assertThat(sentIn(MessageType.PROP)).isEmpty();
+
+        receive(fromOther(MessageType.HEARTBEAT, TERM + 2));
+        assertThat(sentIn(MessageType.PROP)).containsExactly(REQUEST);
+        tick(2);
+        assertThat(sentIn(MessageType.PROP)).containsExactly(REQUEST);
+        assertThat(sentIn(MessageType.APP)).doesNotContain(REQUEST);
+    }
+
+    @Test
+    void shouldKeepTheOrderOfProposalsThatWaitForALeader() throws IOException {
+        ByteString second = ByteString.copyFromUtf8("second");
+        receive(proposal(REQUEST));
+        tick(1);
+        receive(proposal(second));
+
+        receive(fromOther(MessageType.HEARTBEAT, TERM));
+        assertThat(sentIn(MessageType.PROP)).containsExactly(REQUEST, second);
+    }
+
+    @Test
+    void shouldDropAProposalWhoseClientHasTimedOut() throws IOException {
+        receive(proposal(REQUEST));
+        tick(TIMEOUT_TICKS);
+
+        receive(fromOther(MessageType.HEARTBEAT, TERM));
+        assertThat(sentIn(MessageType.PROP)).isEmpty();
+    }
+
+    @Test
+    void shouldNotWaitBehindAProposalThatIsAlwaysRefused() throws IOException {
+        receive(fromOther(MessageType.HEARTBEAT, TERM));
+        receive(fromOther(MessageType.PROP, 0));
+
+        receive(proposal(REQUEST));
+        assertThat(sentIn(MessageType.PROP)).containsExactly(REQUEST);
+    }
+
+    @Test
+    void shouldBoundTheProposalsThatWait() throws IOException {
+        ByteString large = ByteString.copyFrom(new byte[1 << 20]);
+        int fitting = (int) (ForwardedProposals.BYTES_MAX / large.size());
+        for (int i = 0; i < 2 * fitting; i++) {
+            receive(proposal(large));
+        }
+
+        receive(fromOther(MessageType.HEARTBEAT, TERM));
+        assertThat(sentIn(MessageType.PROP).size()).isBetween(fitting, fitting + 1);
+        sent.clear();
+        receive(proposal(REQUEST));
+        assertThat(sentIn(MessageType.PROP)).containsExactly(REQUEST);
+    }
+
+    @Test
+    void shouldNotBoundProposalsThatNeedNotWait() throws IOException {
+        ByteString large = ByteString.copyFrom(new byte[1 << 20]);
+        int count = (int) (2 * ForwardedProposals.BYTES_MAX / large.size());
+        receive(fromOther(MessageType.HEARTBEAT, TERM));
+        for (int i = 0; i < count; i++) {
+            member.inbox.deliver(proposal(large).build());
+        }
+
+        settle();
+        assertThat(sentIn(MessageType.PROP).size()).isEqualTo(count);
+    }
+
+    /** The member is elected, and is asked to hand over to the other one. */
+    private void beginTransfer() throws IOException {
+        receive(fromOther(MessageType.TIMEOUT_NOW, TERM));
+        receive(fromOther(MessageType.VOTE_RESP, TERM + 1));
+        assertThat(member.status.leader()).isEqualTo(MEMBER);
+        receive(fromOther(MessageType.TRANSFER_LEADER, TERM + 1));
+    }
+
+    private static ByteString transferContext() {
+        return ByteString.copyFromUtf8("CampaignTransfer");
+    }
+
+    private static Message.Builder proposal(ByteString request) {
+        return fromOther(MessageType.PROP, 0).entries(List.of(Entry.proposal(request)));
+    }
+
+    private static Message.Builder fromOther(MessageType type, long term) {
+        return Message.builder(type).from(OTHER).to(MEMBER).term(term);
+    }
+
+    private List<ByteString> sentIn(MessageType type) {
+        return sent.stream()
+                .filter(message -> message.type() == type)
+                .flatMap(message -> message.entries().stream())
+                .map(Entry::data)
+                .toList();
+    }
+
+    private void receive(Message.Builder message) throws IOException {
+        member.inbox.deliver(message.build());
+        settle();
+    }
+
+    private void tick(long ticks) throws IOException {
+        for (long i = 0; i < ticks; i++) {
+            now += TimeUnit.MILLISECONDS.toNanos(MemberLoops.TICK_MILLIS);
+            settle();
+        }
+    }
+
+    private void settle() throws IOException {
+        int work;
+        do {
+            work = member.raft.doWork(now) + member.log.doWork(now) + member.apply.doWork(now);
+        } while (work > 0);
+    }
+}
