@@ -185,7 +185,6 @@ public final class AppendTraffic {
     }
 
     private static long bytes(Message message) {
-        return MESSAGE_BYTES
-                + message.entries().stream().mapToLong(Entry::encodedBytes).sum();
+        return MESSAGE_BYTES + Entry.encodedBytes(message.entries());
     }
 }
