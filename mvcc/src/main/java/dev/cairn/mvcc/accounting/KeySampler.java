@@ -1,7 +1,7 @@
 package dev.cairn.mvcc.accounting;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.KeyRange;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,6 +16,9 @@ import java.util.function.ObjLongConsumer;
  * <p>Each interval takes its first {@value #SAMPLES_PER_WEIGHT} operations, then as many with a chance of a half and a
  * weight of 2, and so on. So low rates are exact, sums of weights are unbiased, and a million operations leave fewer
  * than a thousand samples.
+ *
+ * <p>Samples are kept in buffers that are used again. As objects they would all become garbage in the old generation:
+ * 100 MB an hour at a thousand operations a second.
  */
 public final class KeySampler {
     private static final int SAMPLES_PER_WEIGHT = 64;
@@ -24,7 +27,35 @@ public final class KeySampler {
 
     private record Weighted(ByteString key, long weight) {}
 
-    private record Interval(long startNanos, List<Weighted> samples) {}
+    /** The samples of one interval, each as weight, length and key. */
+    private static final class Interval {
+        ByteBuffer samples = ByteBuffer.allocate(0);
+        int count;
+        long startNanos;
+
+        void restart() {
+            samples.clear();
+            count = 0;
+            startNanos = System.nanoTime();
+        }
+
+        void add(ByteString key, long weight) {
+            int bytes = Long.BYTES + Short.BYTES + key.size();
+            if (samples.remaining() < bytes) {
+                samples = ByteBuffer.allocate(2 * (samples.position() + bytes)).put(samples.flip());
+            }
+            key.copyTo(samples.putLong(weight).putShort((short) key.size()));
+            count++;
+        }
+
+        void copyTo(List<Weighted> all) {
+            ByteBuffer from = samples.duplicate().flip();
+            while (from.hasRemaining()) {
+                long weight = from.getLong();
+                all.add(new Weighted(ByteString.copyFrom(from, from.getShort()), weight));
+            }
+        }
+    }
 
     private final Object lock = new Object();
 
@@ -44,21 +75,20 @@ public final class KeySampler {
     }
 
     private void add(ByteString key, long drawn) {
-        Weighted sample = new Weighted(KeyRange.copyOf(key.substring(0, Math.min(key.size(), KEY_BYTES_MAX))), drawn);
+        ByteString start = key.size() > KEY_BYTES_MAX ? key.substring(0, KEY_BYTES_MAX) : key;
         synchronized (lock) {
-            List<Weighted> samples = intervals.getLast().samples();
-            samples.add(sample);
-            weight = 1L << (samples.size() / SAMPLES_PER_WEIGHT);
+            Interval current = intervals.getLast();
+            current.add(start, drawn);
+            weight = 1L << (current.count / SAMPLES_PER_WEIGHT);
         }
     }
 
     /** Call once a second. */
     public void nextInterval() {
         synchronized (lock) {
-            if (intervals.size() > INTERVALS) {
-                intervals.removeFirst();
-            }
-            intervals.addLast(new Interval(System.nanoTime(), new ArrayList<>()));
+            Interval next = intervals.size() > INTERVALS ? intervals.removeFirst() : new Interval();
+            next.restart();
+            intervals.addLast(next);
             weight = 1;
         }
     }
@@ -68,8 +98,8 @@ public final class KeySampler {
         List<Weighted> samples = new ArrayList<>();
         long nanos;
         synchronized (lock) {
-            intervals.forEach(interval -> samples.addAll(interval.samples()));
-            nanos = System.nanoTime() - intervals.getFirst().startNanos();
+            intervals.forEach(interval -> interval.copyTo(samples));
+            nanos = System.nanoTime() - intervals.getFirst().startNanos;
         }
         samples.forEach(sample -> visitor.accept(sample.key(), sample.weight()));
         return Duration.ofNanos(nanos);

@@ -3,6 +3,8 @@ package dev.cairn.mvcc.accounting;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.util.LongSummaryStatistics;
 import org.junit.jupiter.api.Test;
 
@@ -23,5 +25,26 @@ class KeySamplerTest {
         // Eight standard deviations.
         assertThat(weights.getSum()).isBetween(800_000L, 1_200_000L);
         assertThat(weights.getCount()).isLessThan(8000);
+    }
+
+    @Test
+    void shouldAllocateNothingOnceAllIntervalsWereUsed() {
+        KeySampler sampler = new KeySampler();
+        ByteString key = ByteString.copyFromUtf8("/registry/leases/node");
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        recordIntervals(sampler, key);
+
+        long before = threads.getCurrentThreadAllocatedBytes();
+        recordIntervals(sampler, key);
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(10_000);
+    }
+
+    private static void recordIntervals(KeySampler sampler, ByteString key) {
+        for (int interval = 0; interval < 100; interval++) {
+            for (int i = 0; i < 50; i++) {
+                sampler.record(key);
+            }
+            sampler.nextInterval();
+        }
     }
 }
