@@ -73,6 +73,14 @@ public record KeyState(
         return new KeyState(id, revision, step, true, 0, 0, 0, 0);
     }
 
+    /**
+     * The main revision since which the key has been live, or deleted, without interruption. An imported key may lack
+     * the revision of its creation, like a tombstone.
+     */
+    public long createdOrDeleted() {
+        return create == 0 ? revision.main() : create;
+    }
+
     private boolean isShort() {
         return Math.max(revision.main(), Math.max(id.main(), create)) <= SHORT_MAIN_MAX;
     }
@@ -193,6 +201,11 @@ public record KeyState(
 
     public static long mainAt(ByteBuffer encoded) {
         return isShort(encoded) ? shortMain(encoded, SHORT_MAIN_AT) : encoded.getLong(MOD_AT);
+    }
+
+    public static long createdOrDeletedAt(ByteBuffer encoded) {
+        long create = createAt(encoded);
+        return create == 0 ? mainAt(encoded) : create;
     }
 
     public static Revision revisionAt(ByteBuffer encoded) {

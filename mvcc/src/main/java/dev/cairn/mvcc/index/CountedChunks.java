@@ -37,7 +37,7 @@ public final class CountedChunks {
     /**
      * @param first the lower bound of the chunk's keys, inclusive
      * @param live the number of entries that are not tombstones
-     * @param newest no entry has a greater main revision
+     * @param newest no key was created or deleted after this main revision
      */
     public record Chunk(ByteString first, int live, long newest) {}
 
@@ -151,7 +151,7 @@ public final class CountedChunks {
             changed = true;
             int live = nowLive[place] + (version.tombstone() ? 0 : 1) - (livedBefore(version) ? 1 : 0);
             nowLive[place] = live < 0 || live > sizes.chunkKeysMax() ? GAP : live;
-            nowNewest[place] = Math.max(nowNewest[place], version.revision().main());
+            nowNewest[place] = Math.max(nowNewest[place], version.state().createdOrDeleted());
         }
         if (!changed) {
             return this;

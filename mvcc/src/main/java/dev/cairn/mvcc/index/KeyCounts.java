@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * in memory only, for one backend and its overlay: when these are replaced, new counts begin.
  *
  * <p><b>Chunks.</b> A chunk consists of all keys from one key, inclusive, to another, exclusive. Two numbers are known
- * of it: how many of its keys have an entry in {@code idx} that is not a tombstone, and a main revision that is not
- * below that of any of its entries, tombstones included. Chunks do not overlap; there may be gaps.
+ * of it: how many of its keys have an entry in {@code idx} that is not a tombstone, and a main revision after
+ * which none of its keys was created or deleted. Chunks do not overlap; there may be gaps.
  *
  * <p><b>Validity.</b> Chunks are valid for one committed state of the backend. The number of that state is stored in
  * the backend itself ({@link Layout#STORE_FLUSHES}): each flush increments it in its own transaction, and a reader
  * finds it in its transaction. So whether chunks and a transaction match does not depend on the order of events. For a
- * read at revision R, a chunk gives the number of keys that are live at R, apart from the overlay, when no entry in it
- * is newer than R: then only the newest versions matter, and these are the entries. R must be readable, as for any
+ * read at revision R, a chunk gives the number of keys that are live at R, apart from the overlay, when none of its
+ * keys was created or deleted after R. Updates change no count, so they leave a chunk valid for later pages of a list. R must be readable, as for any
  * view.
  *
  * <p><b>Compaction</b> changes {@code idx} without a new number. This is safe because it removes only entries that are

@@ -162,7 +162,7 @@ final class RangeCount {
                 view.scanned();
                 entries++;
                 live += KeyState.isTombstone(entry) ? 0 : 1;
-                newest = Math.max(newest, KeyState.mainAt(entry));
+                newest = Math.max(newest, KeyState.createdOrDeletedAt(entry));
                 scan.next();
             }
         }

@@ -73,7 +73,7 @@ public class KeyCountsTest {
         try (KeyTable.Scan scan = ReadView.IDX.scan(view.txn(), range.start())) {
             for (; !scan.atEnd() && range.contains(scan.key()); scan.next()) {
                 live += KeyState.isTombstone(scan.value()) ? 0 : 1;
-                newest = Math.max(newest, KeyState.mainAt(scan.value()));
+                newest = Math.max(newest, KeyState.decode(scan.value()).createdOrDeleted());
             }
         }
         assertThat(known.live(place)).as("live keys in %s", range).isEqualTo(live);
@@ -277,6 +277,37 @@ public class KeyCountsTest {
             assertThat(countOf(store, key(0), NO_END, 0)).isEqualTo(1_000);
             assertThat(countOf(store, key(0), NO_END, before)).isEqualTo(2_000);
         }
+    }
+
+    /** Each page of a list counts the rest of the range at the revision of the first page. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldKeepChunksValidWhileKeysAreUpdated(boolean countedBefore) throws Exception {
+        try (MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()))) {
+            putAndFlush(store, 2_000, 1);
+            long firstPage = store.currentRevision();
+            if (countedBefore) {
+                assertThat(countOf(store, key(0), NO_END, 0)).isEqualTo(2_000);
+            }
+            putAndFlush(store, 2_000, 2);
+
+            assertThat(countOf(store, key(0), NO_END, firstPage)).isEqualTo(2_000);
+            StoreState state = StoreInternals.state(store);
+            try (ReadView view = state.stored()) {
+                CountedChunks chunks = state.counts().at(KeyCounts.flushOf(view.txn()));
+                int place = chunks.find(key(1_000));
+                assertThat(chunks.isGap(place)).isFalse();
+                assertThat(chunks.newest(place)).isLessThanOrEqualTo(firstPage);
+            }
+        }
+    }
+
+    private static void putAndFlush(MvccStore store, int keys, long index) throws KvException {
+        for (int i = 0; i < keys; i++) {
+            store.put(PutRequest.newBuilder().setKey(key(i)).build());
+        }
+        store.applied(index, 1);
+        store.flusher().flush();
     }
 
     @Test
