@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * the backend itself ({@link Layout#STORE_FLUSHES}): each flush increments it in its own transaction, and a reader
  * finds it in its transaction. So whether chunks and a transaction match does not depend on the order of events. For a
  * read at revision R, a chunk gives the number of keys that are live at R, apart from the overlay, when none of its
- * keys was created or deleted after R. Updates change no count, so they leave a chunk valid for later pages of a list. R must be readable, as for any
- * view.
+ * keys was created or deleted after R. Updates change no count, so they leave a chunk valid for later pages of a list.
+ * R must be readable, as for any view.
  *
  * <p><b>Compaction</b> changes {@code idx} without a new number. This is safe because it removes only entries that are
  * tombstones below the compacted revision C. None of them was counted. A chunk that is counted afterwards ignores their
