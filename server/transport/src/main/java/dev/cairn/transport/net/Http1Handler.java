@@ -77,6 +77,7 @@ final class Http1Handler extends ChannelDuplexHandler {
 
     private final HttpHandler handler;
     private final ArrayDeque<FullHttpRequest> waiting = new ArrayDeque<>();
+    private final TrafficFlag traffic = new TrafficFlag();
     private boolean inWork;
     private boolean lastResponse;
     private @Nullable ChannelPromise closing;
@@ -107,13 +108,14 @@ final class Http1Handler extends ChannelDuplexHandler {
 
     /**
      * @param inParts handles the requests that it knows before their bodies are complete, and passes on all others; may
-     *     be null
+     *     be null. Its requests may last for any time, so the idle limit then closes only a connection that is silent
      */
     static void install(
             ChannelHandlerContext after, HttpHandler handler, int bodyBytesMax, @Nullable ChannelHandler inParts) {
         // Each handler is added directly after the given one, so the last one comes first.
         String name = after.name();
-        after.pipeline().addAfter(name, null, new Http1Handler(handler, bodyBytesMax));
+        Http1Handler last = new Http1Handler(handler, bodyBytesMax);
+        after.pipeline().addAfter(name, null, last);
         after.pipeline().addAfter(name, null, new HttpObjectAggregator(bodyBytesMax));
         after.pipeline()
                 .addAfter(
@@ -123,6 +125,7 @@ final class Http1Handler extends ChannelDuplexHandler {
                                 HttpRequest.of(head.method().name(), head.uri(), headers(head), new byte[0]))));
         if (inParts != null) {
             after.pipeline().addAfter(name, null, inParts);
+            after.pipeline().addAfter(name, null, last.traffic);
         }
         after.pipeline().addAfter(name, null, new HttpServerCodec(LINE_BYTES_MAX, HEADER_BYTES_MAX, CHUNK_BYTES_MAX));
     }
@@ -558,7 +561,15 @@ final class Http1Handler extends ChannelDuplexHandler {
 
     private void restartIdleTimer(ChannelHandlerContext ctx) {
         stopIdleTimer();
-        idleTimer = ctx.executor().schedule(() -> ctx.close(), IDLE_LIMIT_MILLIS, TimeUnit.MILLISECONDS);
+        idleTimer = ctx.executor().schedule(() -> onIdleLimit(ctx), IDLE_LIMIT_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void onIdleLimit(ChannelHandlerContext ctx) {
+        if (traffic.getAndClear()) {
+            restartIdleTimer(ctx);
+        } else {
+            ctx.close();
+        }
     }
 
     private void stopIdleTimer() {
