@@ -241,9 +241,11 @@ class CallsTest {
     @ValueSource(booleans = {true, false})
     void shouldNotifyTheServiceOfCancellation(boolean ours) throws InterruptedException {
         start(ours);
+        // Connects first: a call whose deadline passes during the connect never reaches the service.
+        assertThat(call(EchoServer.ECHO, bytes("a"))).isEqualTo(bytes("a"));
         assertThat(failure(
                                 EchoServer.NEVER,
-                                CallOptions.DEFAULT.withDeadlineAfter(300, TimeUnit.MILLISECONDS),
+                                CallOptions.DEFAULT.withDeadlineAfter(1000, TimeUnit.MILLISECONDS),
                                 bytes(""))
                         .getStatus()
                         .getCode())
