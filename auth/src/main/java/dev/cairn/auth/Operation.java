@@ -81,6 +81,11 @@ public enum Operation {
     AUDIT_TAIL("cairnpb.Admin/AuditTail", Rule.ADMIN, Rule.OPEN),
     IDENTITY("cairnpb.Admin/Identity", Rule.AUTHENTICATED, Rule.OPEN),
     OVERVIEW("cairnpb.Admin/Overview", Rule.AUTHENTICATED, Rule.OPEN),
+    /** Open, because a login needs a quorum. The response has more detail for those who may call the next two. */
+    DIAGNOSE("cairnpb.Admin/Diagnose", Rule.OPEN, Rule.OPEN),
+    EVENTS("cairnpb.Admin/Events", Rule.AUTHENTICATED, Rule.OPEN),
+    CLIENTS("cairnpb.Admin/Clients", Rule.ADMIN, Rule.OPEN),
+    TIMELINE("cairnpb.Admin/Timeline", Rule.AUTHENTICATED, Rule.OPEN),
 
     // Entries that members propose by themselves.
     CLUSTER_VERSION_SET(null, Rule.OPEN, Rule.OPEN),

@@ -79,6 +79,10 @@ final class Routes {
         BY_PATH.put("/v3/cairn/audit", AdminGrpc.getAuditTailMethod());
         BY_PATH.put("/v3/cairn/identity", AdminGrpc.getIdentityMethod());
         BY_PATH.put("/v3/cairn/overview", AdminGrpc.getOverviewMethod());
+        BY_PATH.put("/v3/cairn/diagnose", AdminGrpc.getDiagnoseMethod());
+        BY_PATH.put("/v3/cairn/timeline", AdminGrpc.getTimelineMethod());
+        BY_PATH.put("/v3/cairn/clients", AdminGrpc.getClientsMethod());
+        BY_PATH.put("/v3/cairn/events", AdminGrpc.getEventsMethod());
     }
 
     private Routes() {}
