@@ -2,6 +2,7 @@ package dev.cairn.wal;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** A log could not be opened, read or written. The subclasses correspond to the errors of etcd. */
 public abstract sealed class WalException extends IOException {
@@ -13,6 +14,11 @@ public abstract sealed class WalException extends IOException {
 
     private WalException(String message, Throwable cause) {
         super(message, cause);
+    }
+
+    /** What is missing or wrong in the files of the log, without advice; null if they may be sound. */
+    public final @Nullable String damage() {
+        return this instanceof Locked || this instanceof Torn || this instanceof Poisoned ? null : super.getMessage();
     }
 
     /** The directory contains no log, no segment reaches back far enough, or a segment in between is missing. */
@@ -99,12 +105,15 @@ public abstract sealed class WalException extends IOException {
         private final long offset;
 
         Damaged(Path file, long offset, String reason) {
-            super("log segment " + file + " is damaged at offset " + offset + ": " + reason
-                    + ". Acknowledged records may be lost, so the log is not repaired. Remove this member"
-                    + " from the cluster and add it again with an empty data directory; in a single-member cluster,"
-                    + " restore a snapshot (etcdutl snapshot restore)");
+            super("log segment " + file + " is damaged at offset " + offset + ": " + reason);
             this.file = file;
             this.offset = offset;
+        }
+
+        @Override
+        public String getMessage() {
+            return damage() + ". Acknowledged records may be lost, so the log is not repaired;"
+                    + " see docs/operations.md#damaged-member";
         }
 
         /** The damaged segment. */

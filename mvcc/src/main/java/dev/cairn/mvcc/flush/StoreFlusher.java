@@ -11,6 +11,7 @@ import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
 import dev.cairn.mvcc.compaction.Compactor;
 import dev.cairn.mvcc.format.ChecksummedBackend;
 import dev.cairn.mvcc.format.KeyState;
@@ -398,6 +399,10 @@ public final class StoreFlusher implements Flusher {
             state.checkWritable();
             flushCompletely();
             return state.backend().defragment(throttle);
+        } catch (BackendException e) {
+            // After any other failure of the copy, the store is as sound as before.
+            Throwable cause = e.getCause();
+            throw cause != null && LmdbBackend.isDamage(cause) ? state.damaged(String.valueOf(cause.getMessage())) : e;
         } finally {
             lock.unlock();
         }

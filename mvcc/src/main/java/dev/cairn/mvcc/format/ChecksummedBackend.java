@@ -298,6 +298,9 @@ public final class ChecksummedBackend extends ForwardingBackend {
                 return false;
             }
             int keyBytes = key.remaining();
+            if (keyBytes > KEY_BYTES_MAX) {
+                throw failure.damaged("table " + table.name() + " has a key of " + keyBytes + " bytes");
+            }
             txn.crc.reset();
             txn.crc.update(key);
             key.clear();

@@ -2,6 +2,7 @@ package dev.cairn.mvcc.format;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.TableRef;
@@ -239,7 +240,7 @@ public final class KeyTable {
                 }
                 enterNode();
                 if (!deepCursor().seek(Layout.longBytes(nodes[depth - 1])) || !inNode()) {
-                    throw new IllegalStateException("node " + nodes[depth - 1] + " of a long key is empty");
+                    throw new DamagedStoreException("node " + nodes[depth - 1] + " of a long key is empty");
                 }
             }
         }

@@ -193,8 +193,8 @@ public final class StoreInspection {
                             + ", which is not in table " + Table.LEASE.bucket());
                 }
             }
-        } catch (IllegalStateException e) {
-            problem("table idx: " + e.getMessage());
+        } catch (DamagedStoreException e) {
+            problem("table idx: " + e.damage());
             return;
         }
         if (live != recovered.keys()) {

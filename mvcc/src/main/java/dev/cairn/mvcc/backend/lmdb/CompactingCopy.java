@@ -1,11 +1,13 @@
 package dev.cairn.mvcc.backend.lmdb;
 
 import dev.cairn.files.DiskReserve;
+import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.TableRef;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 import org.lmdbjava.Cursor;
+import org.lmdbjava.Dbi;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.SeekOp;
 import org.lmdbjava.Txn;
@@ -45,6 +47,7 @@ final class CompactingCopy {
      * @param to an environment that does not sync its commits
      * @param pace called between two steps with the duration of the last one in nanoseconds; may block
      * @throws IOException when the copy would take the reserve of the disk
+     * @throws DamagedPagesException when the source does not yield all its records in order
      * @throws org.lmdbjava.LmdbException when LMDB cannot read or write
      */
     static void write(
@@ -65,11 +68,17 @@ final class CompactingCopy {
             throws IOException {
         try {
             for (TableRef table : tables) {
+                long missing = from.dbi(table).stat(reader.txn).entries;
                 try (Cursor<ByteBuffer> cursor = from.dbi(table).openCursor(reader.txn)) {
                     for (boolean at = cursor.first(); at; at = cursor.seek(SeekOp.MDB_NEXT)) {
                         tracker.passed(cursor.val());
                         append(table, cursor.key(), cursor.val());
+                        missing--;
                     }
+                }
+                if (missing != 0) {
+                    // The copy would look sound without the records that damaged pages hide.
+                    throw new DamagedPagesException("table " + table.name() + " lacks " + missing + " records");
                 }
             }
             endStep();
@@ -87,7 +96,15 @@ final class CompactingCopy {
             step = to.txnWrite();
         }
         stepBytes += key.remaining() + value.remaining();
-        to.dbi(table).put(step, key, value, PutFlags.MDB_APPEND);
+        boolean validKey = key.hasRemaining() && key.remaining() <= Backend.KEY_BYTES_MAX;
+        try {
+            if (validKey && to.dbi(table).put(step, key, value, PutFlags.MDB_APPEND)) {
+                return;
+            }
+        } catch (Dbi.KeyExistsException e) {
+            // The key is not above the previous one.
+        }
+        throw new DamagedPagesException("table " + table.name() + " has a key that is invalid or out of order");
     }
 
     private void endStep() throws IOException {

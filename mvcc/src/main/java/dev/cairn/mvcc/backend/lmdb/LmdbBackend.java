@@ -113,6 +113,11 @@ public final class LmdbBackend implements Backend {
         }
     }
 
+    /** Whether this exception itself, not one of its causes, reports a damaged data file. */
+    public static boolean isDamage(Throwable failure) {
+        return LmdbFailure.isDamage(failure);
+    }
+
     /** As {@link #open(Path, MapSize, List)}, with a fixed maximum size of the data. */
     public static LmdbBackend open(Path directory, long mapBytes, List<TableRef> tables) {
         return open(directory, MapSize.exactly(mapBytes), tables);
@@ -304,7 +309,7 @@ public final class LmdbBackend implements Backend {
                 channel.force(true);
             }
             return LmdbEnvironment.open(copy, map, tables);
-        } catch (IOException | LmdbException e) {
+        } catch (IOException | LmdbException | DamagedPagesException e) {
             discard(copy, e);
             throw new BackendException("cannot copy to " + copy + ": " + FileFailures.text(e), e);
         } catch (BackendException e) {

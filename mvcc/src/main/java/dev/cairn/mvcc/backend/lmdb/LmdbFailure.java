@@ -6,6 +6,9 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import jnr.constants.platform.Errno;
+import org.lmdbjava.Cursor;
+import org.lmdbjava.Dbi;
+import org.lmdbjava.Env;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.LmdbNativeException;
 
@@ -28,6 +31,17 @@ final class LmdbFailure {
         FileSystemException full = new FileSystemException(file.toString(), null, "no space left on device");
         full.addSuppressed(failure);
         return new BackendException(what + ": no space left on device", full);
+    }
+
+    /** Whether LMDB has found pages that it cannot have written. */
+    static boolean isDamage(Throwable failure) {
+        return failure instanceof DamagedPagesException
+                || failure instanceof LmdbNativeException.PageCorruptedException
+                || failure instanceof LmdbNativeException.PageNotFoundException
+                || failure instanceof LmdbNativeException.PageFullException
+                || failure instanceof Env.FileInvalidException
+                || failure instanceof Dbi.IncompatibleException
+                || failure instanceof Cursor.FullException;
     }
 
     /** Whether the map is larger than the process, the system or the file system allows. */

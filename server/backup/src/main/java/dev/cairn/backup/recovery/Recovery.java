@@ -7,6 +7,7 @@ import dev.cairn.backup.directory.LoggedPeerUrls;
 import dev.cairn.backup.install.StoreRecovery;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.RecoveredState;
+import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
@@ -121,9 +122,10 @@ public final class Recovery {
             LoggedPeerUrls.restore(store, paths.snap().resolve("db.taken-over"), wal, snapshots, start);
             AppliedState applied = store.appliedState();
             if (start.index() > applied.index()) {
-                throw new StartException("the store ends at entry " + applied.index() + ", but the log in " + wal
-                        + " starts after entry " + start.index()
-                        + ": the store is an older copy or from another member");
+                throw new DamagedMemberException(
+                        "the store ends at entry " + applied.index() + ", but the log in " + wal
+                                + " starts after entry " + start.index()
+                                + ": the store is an older copy or from another member");
             }
             // The only member of a cluster needs no entries that are already applied.
             long retained = knownMembers(store) > 1 ? config.snapshotCatchupEntries() : 0;
@@ -168,14 +170,15 @@ public final class Recovery {
         WalContents log = read.contents();
         LogTail tail = read.tail();
         long applied = store.appliedState().index();
+        MemberIdentity identity =
+                new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
+        // This comes first: the log of another member is a mistake in the flags, and no damage.
+        Cluster.View members = checkedMembers(identity, store, applied);
         if (log.lastIndex() < applied) {
-            throw new StartException("the log in " + wal + " ends at entry " + log.lastIndex()
+            throw new DamagedMemberException("the log in " + wal + " ends at entry " + log.lastIndex()
                     + ", but the store holds entries up to " + applied
                     + ": acknowledged entries are missing from the log");
         }
-        MemberIdentity identity =
-                new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
-        Cluster.View members = checkedMembers(identity, store, applied);
         HardState logged = log.hardState();
         List<Entry> forced = config.forceNewCluster()
                 ? ForceNewCluster.entries(

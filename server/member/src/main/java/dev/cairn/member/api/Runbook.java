@@ -1,0 +1,31 @@
+package dev.cairn.member.api;
+
+import java.util.Locale;
+
+/** The sections of {@code docs/operations.md}, for messages and findings that tell the operator what to do. */
+public enum Runbook {
+    REPLACE_A_MEMBER,
+    DAMAGED_MEMBER,
+    LOST_QUORUM,
+    NOSPACE,
+    CORRUPT,
+    FULL_DISK,
+    SLOW_DISK,
+    EXPIRED_CERTIFICATES,
+    ROLLING_UPGRADE,
+    RESTORE,
+    MEMBER_DOWN,
+    FREQUENT_ELECTIONS,
+    NO_COMPACTION,
+    STALE_BACKUPS,
+    FAILING_AUDIT,
+    HEAVY_CLIENTS;
+
+    public String anchor() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    public String link() {
+        return "docs/operations.md#" + anchor();
+    }
+}
