@@ -57,7 +57,7 @@ final class Peer {
         pipeline = new Pipeline(id, config, loop, connector, picker, status, host, listener);
         snapshots = new SnapshotSender(
                 id, config, loop, connector, network.blocking(), picker, status, host, listener, snapshotEnded);
-        prober = new Prober(id, config, loop, connector, probePicker, listener);
+        prober = new Prober(id, config, loop, connector, probePicker, host, listener);
     }
 
     long id() {

@@ -16,6 +16,10 @@ final class PeerHeaders {
     /** The sender's {@link QuotaSupport}. etcd ignores it. */
     static final String QUOTAS = "X-Cairn-Quotas";
 
+    /** The sender's {@link RaftHost#directoryIds}, in requests and in responses to those for streams. etcd ignores it. */
+    static final String DIRECTORIES = "X-Cairn-Directories";
+
+    static final String DIRECTORY_MISMATCH = "data directory ID mismatch";
     static final String INCOMPATIBLE_VERSION = "incompatible version";
     static final String CLUSTER_ID_MISMATCH = "cluster ID mismatch";
 
@@ -25,7 +29,8 @@ final class PeerHeaders {
     private PeerHeaders() {}
 
     /** Adds the headers that identify the local member. */
-    static void introduce(HttpHeaders headers, PeerConfig config) {
+    static void introduce(HttpHeaders headers, PeerConfig config, RaftHost host) {
+        presentDirectories(headers, host);
         headers.set(FROM, Long.toHexString(config.localId()));
         headers.set(VERSION, config.version());
         headers.set(QUOTAS, "2");
@@ -34,6 +39,19 @@ final class PeerHeaders {
         if (!config.localUrls().isEmpty()) {
             headers.set(PEER_URLS, String.join(",", config.localUrls()));
         }
+    }
+
+    static void presentDirectories(HttpHeaders headers, RaftHost host) {
+        String ids = host.directoryIds();
+        if (ids != null) {
+            headers.set(DIRECTORIES, ids);
+        }
+    }
+
+    /** Whether the host exchanges messages with the member of its cluster that has sent these headers. */
+    static boolean isAdmitted(HttpHeaders headers, RaftHost host) {
+        String ids = headers.get(DIRECTORIES);
+        return ids == null || host.admits(ids);
     }
 
     /** The reason, in etcd's words, for refusing a request; null if it can be served. */

@@ -31,7 +31,7 @@ final class Pipeline {
     private static final int RESPONSE_BYTES_MAX = 64 << 10;
 
     private final long peer;
-    private final HttpHeaders headers = new DefaultHttpHeaders();
+    private final PeerConfig config;
     private final Duration limit;
     private final EventLoop loop;
     private final UrlPicker picker;
@@ -53,14 +53,13 @@ final class Pipeline {
             RaftHost host,
             PeerListener listener) {
         this.peer = peer;
+        this.config = config;
         this.loop = loop;
         this.picker = picker;
         this.status = status;
         this.host = host;
         this.listener = listener;
         this.limit = config.dialTimeout().plus(config.readTimeout());
-        headers.set("Content-Type", "application/protobuf");
-        PeerHeaders.introduce(headers, config);
         for (int i = 0; i < CONNECTIONS; i++) {
             connections.add(new HttpConnection(loop, connector, RESPONSE_BYTES_MAX));
         }
@@ -113,6 +112,8 @@ final class Pipeline {
             failed(message, url, Failures.text(e));
             return;
         }
+        HttpHeaders headers = new DefaultHttpHeaders().set("Content-Type", "application/protobuf");
+        PeerHeaders.introduce(headers, config, host);
         connection.request(url, HttpMethod.POST, PATH, headers, body, limit, result -> {
             if (PostOutcome.saysRemoved(result) && !stopped) {
                 host.removedFromCluster(peer);

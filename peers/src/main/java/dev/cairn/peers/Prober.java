@@ -2,7 +2,8 @@ package dev.cairn.peers;
 
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMethod;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -17,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures the round-trip time to a peer and the difference of the clocks every few seconds. Confined to one event
+ * Measures the round-trip time to a peer and the difference of the clocks every few seconds. Each probe also
+ * tells the peer the IDs of data directories that were learned since the streams were opened. Confined to one event
  * loop.
  */
 final class Prober {
@@ -33,6 +35,7 @@ final class Prober {
     private final PeerConfig config;
     private final EventLoop loop;
     private final UrlPicker picker;
+    private final RaftHost host;
     private final PeerListener listener;
     private final HttpConnection connection;
     private @Nullable Future<?> ticks;
@@ -45,11 +48,13 @@ final class Prober {
             EventLoop loop,
             PeerConnector connector,
             UrlPicker picker,
+            RaftHost host,
             PeerListener listener) {
         this.peer = peer;
         this.config = config;
         this.loop = loop;
         this.picker = picker;
+        this.host = host;
         this.listener = listener;
         this.connection = new HttpConnection(loop, connector, RESPONSE_BYTES_MAX);
     }
@@ -74,26 +79,21 @@ final class Prober {
             return;
         }
         PeerUrl url = picker.pick();
+        HttpHeaders headers = new DefaultHttpHeaders();
+        PeerHeaders.introduce(headers, config, host);
         long begun = System.nanoTime();
-        connection.request(
-                url,
-                HttpMethod.GET,
-                PATH,
-                EmptyHttpHeaders.INSTANCE,
-                Unpooled.EMPTY_BUFFER,
-                config.readTimeout(),
-                result -> {
-                    String failure = checkResponse(result, System.nanoTime() - begun);
-                    if (failure != null) {
-                        picker.unreachable(url);
-                        LOG.atWarn()
-                                .setMessage("prober detected unhealthy status")
-                                .addKeyValue("remote-peer-id", Long.toHexString(peer))
-                                .addKeyValue("rtt", Duration.ofNanos(smoothedNanos))
-                                .addKeyValue("error", failure)
-                                .log();
-                    }
-                });
+        connection.request(url, HttpMethod.GET, PATH, headers, Unpooled.EMPTY_BUFFER, config.readTimeout(), result -> {
+            String failure = checkResponse(result, System.nanoTime() - begun);
+            if (failure != null) {
+                picker.unreachable(url);
+                LOG.atWarn()
+                        .setMessage("prober detected unhealthy status")
+                        .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                        .addKeyValue("rtt", Duration.ofNanos(smoothedNanos))
+                        .addKeyValue("error", failure)
+                        .log();
+            }
+        });
     }
 
     /** Processes the response; returns null if it is valid, otherwise the reason. */

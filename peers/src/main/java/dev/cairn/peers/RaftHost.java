@@ -2,6 +2,7 @@ package dev.cairn.peers;
 
 import dev.cairn.raft.message.Message;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The member that uses the transport. All methods except {@link #receiveSnapshot} are called on event loops, or within
@@ -30,6 +31,19 @@ public interface RaftHost {
 
     /** A member of this cluster has begun a request, and has said whether it enforces the quotas of prefixes. */
     default void reportQuotaSupport(long id, QuotaSupport support) {}
+
+    /** The IDs of the data directories that the local member knows, for its peers; null if it has none. */
+    default @Nullable String directoryIds() {
+        return null;
+    }
+
+    /**
+     * Whether messages may be exchanged with the member that presents these {@link #directoryIds}. Asked for each request
+     * and each stream before any of its messages is processed, except for members that present none, such as etcd.
+     */
+    default boolean admits(String directoryIds) {
+        return true;
+    }
 
     /** Whether a member was permanently removed from the cluster. */
     boolean isRemoved(long id);

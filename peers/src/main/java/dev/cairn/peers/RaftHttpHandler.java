@@ -81,6 +81,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
     private boolean keepAlive;
     private boolean withClusterId;
     private boolean withVersion;
+    private boolean withDirectories;
     private String allowed = "";
     private StreamWriter.@Nullable Connection stream;
 
@@ -158,6 +159,13 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         keepAlive = HttpUtil.isKeepAlive(request);
         withClusterId = false;
         withVersion = false;
+        withDirectories = false;
+        HttpHeaders headers = request.headers();
+        String incompatible = PeerHeaders.refusal(headers, config);
+        long from = PeerHeaders.memberId(headers.get(PeerHeaders.FROM));
+        // A member that was removed must be told so, whichever directory it has.
+        boolean ofCluster = incompatible == null && !host.isRemoved(from);
+        boolean excluded = ofCluster && !PeerHeaders.isAdmitted(headers, host);
         if (path.equals(Prober.PATH)) {
             body = new DiscardedBody(
                     ctx, 200, "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n", "text/plain; charset=utf-8");
@@ -172,8 +180,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         }
         withClusterId = true;
         withVersion = !post;
-        HttpHeaders headers = request.headers();
-        String incompatible = PeerHeaders.refusal(headers, config);
+        withDirectories = !post && ofCluster && headers.contains(PeerHeaders.DIRECTORIES);
         if (incompatible != null) {
             LOG.atWarn()
                     .setMessage(
@@ -189,11 +196,14 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             refuse(ctx, path, 412, incompatible);
             return;
         }
+        if (excluded) {
+            refuse(ctx, path, 412, PeerHeaders.DIRECTORY_MISMATCH);
+            return;
+        }
         if (!post) {
             stream(ctx, path, headers);
             return;
         }
-        long from = PeerHeaders.memberId(headers.get(PeerHeaders.FROM));
         host.reportQuotaSupport(from, PeerHeaders.quotaSupport(headers));
         registerRemote(from, headers);
         body = path.equals(PIPELINE)
@@ -348,6 +358,9 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         }
         if (withClusterId) {
             response.headers().set(PeerHeaders.CLUSTER_ID, Long.toHexString(config.clusterId()));
+        }
+        if (withDirectories) {
+            PeerHeaders.presentDirectories(response.headers(), host);
         }
         response.headers().set("Date", DATE.format(ZonedDateTime.now(ZoneOffset.UTC)));
     }

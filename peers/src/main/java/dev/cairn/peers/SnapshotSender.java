@@ -185,7 +185,7 @@ final class SnapshotSender {
             request.headers().set("Host", url.authority());
             request.headers().set("Content-Type", "application/octet-stream");
             request.headers().set("Transfer-Encoding", "chunked");
-            PeerHeaders.introduce(request.headers(), config);
+            PeerHeaders.introduce(request.headers(), config, host);
             to.write(request);
             ByteBuf head = to.alloc().ioBuffer();
             MessageStreamFormat.write(message, head);

@@ -146,7 +146,7 @@ final class StreamReader {
         FullHttpRequest request = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.GET, kind.path(config.localId()), Unpooled.EMPTY_BUFFER);
         request.headers().set("Host", url.authority());
-        PeerHeaders.introduce(request.headers(), config);
+        PeerHeaders.introduce(request.headers(), config, host);
         request.headers().set(PeerHeaders.TO, Long.toHexString(peer));
         connected.writeAndFlush(request);
     }
@@ -222,7 +222,7 @@ final class StreamReader {
                     content.release();
                 }
                 if (message instanceof LastHttpContent) {
-                    if (accumulator == null) {
+                    if (accumulator == null && failure == null) {
                         refused();
                     }
                     ctx.close();
@@ -232,7 +232,15 @@ final class StreamReader {
 
         private void begin(ChannelHandlerContext ctx, HttpResponse response) {
             code = response.status().code();
-            if (code != 200 || stopped) {
+            if (stopped) {
+                return;
+            }
+            // Also for a refusal, which may tell that the peer knows the local member by another directory.
+            if (!PeerHeaders.isAdmitted(response.headers(), host)) {
+                fail(ctx, PeerHeaders.DIRECTORY_MISMATCH);
+                return;
+            }
+            if (code != 200) {
                 return;
             }
             accumulator = new ReceiveBuffer(ctx.alloc());

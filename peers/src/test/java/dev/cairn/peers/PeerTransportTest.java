@@ -276,6 +276,67 @@ class PeerTransportTest {
     }
 
     @Test
+    void shouldTakeNothingFromAMemberThatIsNotAdmitted() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B)) {
+            a.directoryIds = "of a";
+            b.directoryIds = "of b";
+            b.admitting = false;
+            a.transport.addPeer(B, List.of(b.url()));
+            awaiting().until(() -> a.presented.contains("of b"));
+
+            // Pipeline and snapshot.
+            a.transport.send(List.of(heartbeat(1), snapshot(1)));
+            a.transport.sendSnapshot(new TestSource(snapshot(2), new ByteArrayInputStream(new byte[10])));
+            awaiting().untilAsserted(() -> assertThat(a.snapshotReports).containsExactly(false, false));
+
+            // The streams that the member is willing to write.
+            b.transport.addPeer(A, List.of(a.url()));
+            for (int i = 0; i < 5; i++) {
+                String ids = "of a, " + i;
+                a.directoryIds = ids;
+                awaiting().until(() -> {
+                    a.transport.send(List.of(heartbeat(2), append(1, 10)));
+                    return b.presented.contains(ids);
+                });
+            }
+            assertThat(b.received).isEmpty();
+            assertThat(b.sinkCalls).isEmpty();
+            assertThat(b.isActive(A)).isFalse();
+        }
+    }
+
+    @Test
+    void shouldPresentNewDirectoryIdsWhileTheStreamsStayOpen() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B)) {
+            connect(a, b);
+            a.directoryIds = "learned later";
+
+            awaiting().until(() -> b.presented.contains("learned later"));
+        }
+    }
+
+    @Test
+    void shouldIgnoreDirectoryIdsFromAnotherClusterAndFromRemovedMembers() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B);
+                TestMember foreign = new TestMember(
+                        0xcL, new TestMember.Options(TestMember.config(0xcL, 0xc2L), null, null, null))) {
+            for (TestMember each : List.of(a, b, foreign)) {
+                each.directoryIds = "of " + each.id;
+            }
+            b.admitting = false;
+            b.removedMembers.add(A);
+            a.transport.addPeer(B, List.of(b.url()));
+            foreign.transport.addPeer(B, List.of(b.url()));
+
+            awaiting().until(() -> a.toldRemoved.get() == B && foreign.roundTrips.containsKey(B));
+            assertThat(List.of(a, b, foreign)).allMatch(each -> each.presented.isEmpty());
+        }
+    }
+
+    @Test
     void shouldRecognizeAResponseThatReportsRemoval() {
         String removed = "{\"message\":\"cannot process message from removed member\"}";
 

@@ -76,6 +76,11 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
     final AtomicLong receivedBytes = new AtomicLong();
     final AtomicInteger snapshotsUnderWay = new AtomicInteger();
     final AtomicInteger activeChanges = new AtomicInteger();
+    /** The directory IDs that peers have presented. */
+    final Set<String> presented = ConcurrentHashMap.newKeySet();
+
+    volatile @Nullable String directoryIds;
+    volatile boolean admitting = true;
     volatile boolean full;
     volatile boolean diskBroken;
 
@@ -163,6 +168,17 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
             received.add(message);
         }
         return true;
+    }
+
+    @Override
+    public @Nullable String directoryIds() {
+        return directoryIds;
+    }
+
+    @Override
+    public boolean admits(String ids) {
+        presented.add(ids);
+        return admitting;
     }
 
     @Override

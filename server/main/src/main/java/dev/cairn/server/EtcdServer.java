@@ -27,6 +27,8 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.audit.AuditLog;
 import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.identity.DirectoryGuard;
+import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.loop.LogPins;
 import dev.cairn.member.loop.LoopThreads;
 import dev.cairn.member.loop.Proposals;
@@ -167,6 +169,7 @@ public final class EtcdServer implements AutoCloseable {
                 segments,
                 new BootstrapServices(peers.queries(), new SystemNames(), network, peerTls::expectName));
         state = boot.state();
+        DirectoryIdFile directoryIds = openDirectoryIds(boot, random);
 
         AuditLog audit = openAudit(config, metrics, threads, boot);
         tracing = Tracing.of(config, WatchService::notice);
@@ -182,7 +185,8 @@ public final class EtcdServer implements AutoCloseable {
                 storageMeter);
         PasswordHasher hasher = new PasswordHasher(random, config.bcryptCost());
         MemberMeter meter = new MemberMeter(metrics, state.identity().memberId(), config);
-        core = new MemberCore(config, state, tokens, hasher, meter, new InProcess(network));
+        core = new MemberCore(config, state, tokens, hasher, meter, new InProcess(network, directoryIds));
+        core.published().thenRun(peers.directories()::published);
         logins = new Logins(core, hasher, random, threads);
         administration = new Administration(config, core, peers, metrics, audit, threads);
         published = core.published().thenCompose(done -> administration.quotas.await());
@@ -199,6 +203,15 @@ public final class EtcdServer implements AutoCloseable {
         } catch (StartException | RuntimeException e) {
             close();
             throw e;
+        }
+    }
+
+    private static DirectoryIdFile openDirectoryIds(Bootstrap.Result boot, SecureRandom random) throws StartException {
+        try {
+            return new DirectoryIdFile(boot.state().walDirectory(), boot.state().identity(), random::nextLong);
+        } catch (IOException e) {
+            closeFiles(boot);
+            throw new StartException("cannot access the ID of the data directory: " + FileFailures.text(e), e);
         }
     }
 
@@ -267,6 +280,7 @@ public final class EtcdServer implements AutoCloseable {
     private List<Duty> houseDuties() {
         long now = System.nanoTime();
         List<Duty> duties = new ArrayList<>(core.duties());
+        duties.add(peers.directories());
         duties.add(PeriodicDuties.every(HOUSEKEEPING_NANOS, now, services.renewals()::doWork));
         duties.add(PeriodicDuties.onlyEvery(
                 TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), now, services.leaderWatch()::check));
@@ -559,9 +573,11 @@ public final class EtcdServer implements AutoCloseable {
     /** The environment of a core that runs on real threads. */
     private final class InProcess implements MemberEnvironment {
         private final EventLoops network;
+        private final DirectoryIdFile directoryIds;
         private final Runnable wakeRaft;
 
-        InProcess(EventLoops network) {
+        InProcess(EventLoops network, DirectoryIdFile directoryIds) {
+            this.directoryIds = directoryIds;
             this.network = network;
             wakeRaft = network.oncePerPoll(loops::runRaft, loops::wakeRaft);
         }
@@ -639,7 +655,8 @@ public final class EtcdServer implements AutoCloseable {
                     cluster,
                     inbox,
                     new SnapshotExchange(outgoing, incoming),
-                    () -> !state.store().quotas().isEmpty());
+                    () -> !state.store().quotas().isEmpty(),
+                    new DirectoryGuard(config, directoryIds, cluster::view, inbox, this::wakeHouse, Runnable::run));
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.loop.PeerSender;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
@@ -41,6 +42,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
     private final Runnable onRemoved;
     private final AppendTraffic traffic;
     private final QuotaFence fence;
+    private final DirectoryGuard directories;
     private final PeerTransport transport;
     /** The URLs of each peer in the transport. Confined to {@link #connectTo}. */
     private final Map<Long, List<String>> known = new HashMap<>();
@@ -58,14 +60,20 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
             PeerListener listener,
             AppendTraffic traffic,
             QuotaFence fence,
+            DirectoryGuard directories,
             Runnable onRemoved) {
         this.fence = fence;
+        this.directories = directories;
         this.cluster = cluster;
         this.inbox = inbox;
         this.snapshots = snapshots;
         this.onRemoved = onRemoved;
         this.traffic = traffic;
         this.transport = new PeerTransport(config, network, new Host(), listener);
+    }
+
+    DirectoryGuard directories() {
+        return directories;
     }
 
     /** A handler for one connection to a peer URL, for requests to {@code /raft}. */
@@ -196,6 +204,16 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         @Override
         public void reportQuotaSupport(long id, QuotaSupport support) {
             fence.report(id, support);
+        }
+
+        @Override
+        public String directoryIds() {
+            return directories.introduction();
+        }
+
+        @Override
+        public boolean admits(String directoryIds) {
+            return directories.admits(directoryIds);
         }
 
         @Override

@@ -6,6 +6,7 @@ import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -97,6 +98,11 @@ public final class PeerLinks implements AutoCloseable {
         return current != null && current.resumesQuotas(memberId);
     }
 
+    /** Decides which members are admitted. Available after {@link #connect}. */
+    public DirectoryGuard directories() {
+        return connected().directories();
+    }
+
     /** Reaches the leader's lessor, on this member or another one. */
     public LeaderLessor leases(Replication replication, Lessor lessor) {
         return new ForwardedLeases(
@@ -116,7 +122,11 @@ public final class PeerLinks implements AutoCloseable {
 
     /** Creates the connections of this member, once its identity is known. Does not connect yet. */
     public MemberEnvironment.Peers connect(
-            Cluster cluster, RaftInbox inbox, SnapshotExchange snapshots, BooleanSupplier hasQuotas) {
+            Cluster cluster,
+            RaftInbox inbox,
+            SnapshotExchange snapshots,
+            BooleanSupplier hasQuotas,
+            DirectoryGuard directories) {
         long self = cluster.identity().memberId();
         PeerConfig standard = PeerConfig.of(
                 self,
@@ -134,6 +144,7 @@ public final class PeerLinks implements AutoCloseable {
                 new PeerMeter(metrics.network, metrics.disk.backendSnapshotDurationSeconds, self),
                 traffic,
                 new QuotaFence(cluster, hasQuotas),
+                directories,
                 onRemoved);
         HeartbeatWatch heartbeats =
                 new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal);

@@ -41,6 +41,7 @@ public final class RaftInbox {
     private final Runnable wake;
     private final Mailbox<Message> messages;
     private final Mailbox<Report> answers;
+    private volatile boolean held;
 
     /** @param wake wakes the thread of the Raft loop */
     public RaftInbox(Runnable wake) {
@@ -68,6 +69,20 @@ public final class RaftInbox {
     /** Adds a message from another member. Returns false if it was dropped. */
     public boolean deliver(Message message) {
         return messages.offer(message);
+    }
+
+    /** Keeps the messages of other members, at least those that are delivered from now on, until {@link #release}. */
+    public void hold() {
+        held = true;
+    }
+
+    public boolean isHeld() {
+        return held;
+    }
+
+    public void release() {
+        held = false;
+        wake.run();
     }
 
     /** Reports that the content of this storage message is durable. */
@@ -134,7 +149,8 @@ public final class RaftInbox {
 
     @Nullable
     Message nextMessage() {
-        return messages.poll();
+        // In this order: a message that is delivered after a hold has begun must not pass an earlier check.
+        return messages.isEmpty() || held ? null : messages.poll();
     }
 
     @Nullable

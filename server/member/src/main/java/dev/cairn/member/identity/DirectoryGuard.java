@@ -1,0 +1,230 @@
+package dev.cairn.member.identity;
+
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.identity.DirectoryIdFile.Content;
+import dev.cairn.member.loop.RaftInbox;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.thread.Duty;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides with which peers this member exchanges Raft messages, from the {@link DirectoryIds} that both sides present.
+ * Thread-safe and non-blocking, except for the duty, which writes the file.
+ *
+ * <ul>
+ *   <li>Two members admit each other unless one knows the other by another directory. Both see the same two lists, so
+ *       both decide alike, without a quorum.
+ *   <li>A member learns from those it admits: their IDs, and the IDs of members that it has not met. It learns nothing
+ *       from the others, so a restored cluster stays clear of the old one.
+ *   <li>Raft takes no message while something learned is not durable.
+ *   <li>A member ends when one peer knows it by another directory, unless it has served from this one. Then a quorum
+ *       has accepted the directory, and it takes a majority to end the member.
+ * </ul>
+ */
+public final class DirectoryGuard implements Duty {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryGuard.class);
+
+    /**
+     * How long a member serves before its directory counts as accepted. A member that founds a cluster alone is its own
+     * quorum; the members of the cluster that it has forgotten need this time to dial it.
+     */
+    static final long TRIAL_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private final ServerConfig config;
+    private final DirectoryIdFile file;
+    private final Supplier<Cluster.View> members;
+    private final RaftInbox inbox;
+    private final Runnable wake;
+    private final Executor afterSync;
+
+    /** Guards the changes of the fields below, and holding and releasing the inbox. */
+    private final Object lock = new Object();
+
+    /** The peers that know this member by another directory. */
+    private final Set<Long> accusers = new TreeSet<>(Long::compareUnsigned);
+
+    /** The peers that are not admitted, which is logged once. */
+    private final Set<Long> logged = new HashSet<>();
+
+    private volatile Content content;
+    private volatile @Nullable RefusedDirectoryException refusal;
+
+    private volatile boolean published;
+
+    /** Confined to the duty, like the next field. */
+    private Content written;
+
+    private long trialEndNanos = Long.MAX_VALUE;
+
+    /**
+     * @param wake wakes the thread of the duty
+     * @param afterSync runs a task at once, unless syncs return before the data is on disk, as in a simulation
+     */
+    public DirectoryGuard(
+            ServerConfig config,
+            DirectoryIdFile file,
+            Supplier<Cluster.View> members,
+            RaftInbox inbox,
+            Runnable wake,
+            Executor afterSync) {
+        this.config = config;
+        this.file = file;
+        this.members = members;
+        this.inbox = inbox;
+        this.wake = wake;
+        this.afterSync = afterSync;
+        content = file.found();
+        written = file.found();
+    }
+
+    /** What this member presents to its peers. */
+    public String introduction() {
+        return content.ids().toString();
+    }
+
+    /** Whether messages may be exchanged with the peer that presents this. Ask before delivering any of them. */
+    public boolean admits(String introduction) {
+        DirectoryIds theirs = DirectoryIds.parse(introduction);
+        if (theirs == null) {
+            return false;
+        }
+        synchronized (lock) {
+            DirectoryIds ours = content.ids();
+            if (refusal != null || theirs.owner() == ours.owner()) {
+                return false;
+            }
+            Cluster.View view = members.get();
+            boolean accused = theirs.contradicts(ours);
+            if (accused) {
+                accusedBy(theirs.owner(), view);
+            } else {
+                accusers.remove(theirs.owner());
+            }
+            if (accused || ours.contradicts(theirs)) {
+                logConflict(theirs, accused);
+                return false;
+            }
+            logged.remove(theirs.owner());
+            learn(theirs, view);
+            return true;
+        }
+    }
+
+    private void learn(DirectoryIds theirs, Cluster.View view) {
+        DirectoryIds ours = content.ids();
+        // The view may lag behind the log, and go back in a crash. So members are added before it has them, and are
+        // kept
+        // after their removal.
+        DirectoryIds more =
+                ours.with(theirs, member -> !view.removed().contains(member), member -> view.member(member) != null);
+        if (more != ours) {
+            content = new Content(more, content.served());
+            inbox.hold();
+            wake.run();
+        }
+    }
+
+    private void accusedBy(long peer, Cluster.View view) {
+        // A member that is forced to be a cluster of its own is about to remove its peers.
+        if (view.removed().contains(peer) || config.forceNewCluster() || accusers.size() == DirectoryIds.MEMBERS_MAX) {
+            return;
+        }
+        accusers.add(peer);
+        if (!content.served() || isOutvoted(view)) {
+            refusal = new RefusedDirectoryException(config, content.ids().owner(), accusers, !content.served());
+            inbox.hold();
+            wake.run();
+        }
+    }
+
+    /** Accusers that are not in the view count as voters: this member may have lost the entries that added them. */
+    private boolean isOutvoted(Cluster.View view) {
+        Set<Long> against = new HashSet<>(accusers);
+        against.removeAll(view.removed());
+        Set<Long> voters = new HashSet<>(Set.of(content.ids().owner()));
+        for (Member member : view.members()) {
+            if (member.learner()) {
+                against.remove(member.id());
+            } else {
+                voters.add(member.id());
+            }
+        }
+        voters.addAll(against);
+        return against.size() > voters.size() / 2;
+    }
+
+    private void logConflict(DirectoryIds theirs, boolean accused) {
+        if (logged.size() < DirectoryIds.MEMBERS_MAX && logged.add(theirs.owner())) {
+            LOG.atError()
+                    .setMessage(
+                            accused
+                                    ? "ignoring a member that knows the local member by another data directory"
+                                    : "ignoring a member whose data directory is new or restored; replace that member")
+                    .addKeyValue("remote-peer-id", MemberIdentity.hex(theirs.owner()))
+                    .addKeyValue("remote-directory-ids", theirs)
+                    .addKeyValue("local-directory-ids", content.ids())
+                    .log();
+        }
+    }
+
+    /** The member has been published through the log, and serves clients. */
+    public void published() {
+        published = true;
+        wake.run();
+    }
+
+    /** @throws RefusedDirectoryException when the member must stop */
+    @Override
+    public int doWork(long nowNanos) throws IOException, RefusedDirectoryException {
+        RefusedDirectoryException refused = refusal;
+        if (refused != null) {
+            throw refused;
+        }
+        if (published && !content.served()) {
+            runTrial(nowNanos);
+        }
+        Content next = content;
+        if (next.equals(written)) {
+            return 0;
+        }
+        file.write(next);
+        written = next;
+        afterSync.execute(() -> durable(next.ids()));
+        return 1;
+    }
+
+    private void runTrial(long nowNanos) {
+        if (trialEndNanos == Long.MAX_VALUE) {
+            trialEndNanos = nowNanos + TRIAL_NANOS;
+        } else if (nowNanos - trialEndNanos >= 0) {
+            trialEndNanos = Long.MAX_VALUE;
+            synchronized (lock) {
+                content = new Content(content.ids(), refusal == null);
+            }
+        }
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        return trialEndNanos;
+    }
+
+    private void durable(DirectoryIds ids) {
+        synchronized (lock) {
+            if (ids == content.ids() && refusal == null) {
+                inbox.release();
+            }
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package dev.cairn.member.identity;
+
+import dev.cairn.files.Directories;
+import dev.cairn.member.membership.MemberIdentity;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file with the {@link DirectoryIds} of a member. It lies in the directory of the log, because it stands for the
+ * votes and entries there: whatever replaces the log removes it. It is replaced by a rename. Confined to one thread at
+ * a time.
+ *
+ * <pre>
+ * cluster &lt;hex&gt;
+ * served &lt;true or false&gt;
+ * directories &lt;the IDs&gt;
+ * crc32c &lt;hex, of the lines above&gt;
+ * </pre>
+ */
+public final class DirectoryIdFile {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryIdFile.class);
+
+    public static final String NAME = "directory-ids";
+
+    /** A longer file is damaged. */
+    private static final int BYTES_MAX = 1 << 16;
+
+    private static final Pattern FIELDS = Pattern.compile("served (\\w+)\ndirectories (\\S+)\n");
+
+    /** @param served whether the member has served clients from this directory for a while, which takes a quorum */
+    record Content(DirectoryIds ids, boolean served) {}
+
+    private final Path directory;
+    private final long clusterId;
+    private final Content found;
+
+    /**
+     * Reads the file. If it is missing, damaged or of another member, the directory gets a new ID, durably.
+     *
+     * @param directory the directory of the log
+     * @param random returns an ID that no other directory has
+     */
+    public DirectoryIdFile(Path directory, MemberIdentity identity, LongSupplier random) throws IOException {
+        this.directory = directory;
+        clusterId = identity.clusterId();
+        Content content = read(identity.memberId());
+        if (content == null) {
+            content = new Content(DirectoryIds.of(identity.memberId(), random.getAsLong()), false);
+            write(content);
+        } else {
+            // The last process may have ended between the rename and its sync.
+            Directories.sync(directory);
+        }
+        found = content;
+    }
+
+    /** The content at the start. */
+    Content found() {
+        return found;
+    }
+
+    private @Nullable Content read(long memberId) throws IOException {
+        Path file = directory.resolve(NAME);
+        if (!Files.exists(file)) {
+            return null;
+        }
+        String text = Files.size(file) > BYTES_MAX ? "" : new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        Matcher fields = FIELDS.matcher(text);
+        DirectoryIds ids = fields.find() ? DirectoryIds.parse(fields.group(2)) : null;
+        if (ids != null && ids.owner() == memberId) {
+            Content content = new Content(ids, Boolean.parseBoolean(fields.group(1)));
+            if (text.equals(text(content))) {
+                return content;
+            }
+        }
+        LOG.atWarn()
+                .setMessage("the file of directory IDs is damaged or from another member; the directory gets a new ID")
+                .addKeyValue("path", file)
+                .log();
+        return null;
+    }
+
+    /** Replaces the content durably. */
+    void write(Content content) throws IOException {
+        Path temporary = directory.resolve(NAME + ".tmp");
+        Files.deleteIfExists(temporary);
+        try (FileChannel channel = FileChannel.open(
+                temporary,
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+            ByteBuffer bytes = StandardCharsets.UTF_8.encode(text(content));
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+            channel.force(true);
+        }
+        Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+        Directories.sync(directory);
+    }
+
+    private String text(Content content) {
+        String lines = "cluster " + MemberIdentity.hex(clusterId) + "\nserved " + content.served() + "\ndirectories "
+                + content.ids() + "\n";
+        CRC32C crc = new CRC32C();
+        crc.update(lines.getBytes(StandardCharsets.UTF_8));
+        return lines + "crc32c " + Long.toHexString(crc.getValue()) + "\n";
+    }
+}

@@ -1,0 +1,15 @@
+/**
+ * Keeps a member that has lost its log out of the cluster. Raft assumes that a member remembers its votes and the
+ * entries it has acknowledged. So each data directory has a random ID, the members remember each other's, and a member
+ * that comes back with another one is refused.
+ *
+ * <p>Read {@link dev.cairn.member.identity.DirectoryGuard}, which decides. {@link
+ * dev.cairn.member.identity.DirectoryIds} is what members tell each other, and {@link
+ * dev.cairn.member.identity.DirectoryIdFile} keeps it on disk.
+ *
+ * <p>The package has no threads and no sockets, so that the simulation runs it.
+ */
+@NullMarked
+package dev.cairn.member.identity;
+
+import org.jspecify.annotations.NullMarked;

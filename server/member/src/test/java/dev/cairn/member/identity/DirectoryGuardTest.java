@@ -1,0 +1,234 @@
+package dev.cairn.member.identity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
+import dev.cairn.member.loop.RaftInbox;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.testing.Seed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Guards on real files, which present their IDs to each other. */
+class DirectoryGuardTest {
+    private static final long CLUSTER = 0xc1;
+
+    private final AtomicLong nextId = new AtomicLong(0xd0);
+    private Cluster.View view = voters(3);
+
+    @TempDir
+    Path root;
+
+    @Test
+    void shouldAdmitTheSameDirectoryAfterRestarts() throws Exception {
+        assertThat(meet(new Node(1, "a"), new Node(2, "b"))).isTrue();
+
+        Node first = new Node(1, "a");
+        assertThat(meet(first, new Node(2, "b"))).isTrue();
+        assertThat(first.guard.introduction()).isEqualTo("1=d0,2=d1");
+    }
+
+    @Test
+    void shouldRefuseANewDirectoryWithoutAQuorumAndLearnNothing() throws Exception {
+        meet(new Node(1, "a"), new Node(2, "b"));
+        Node witness = new Node(1, "a");
+        Node emptied = new Node(2, "new", "--name=m2", "--initial-advertise-peer-urls=http://127.0.0.1:2");
+
+        assertThat(witness.guard.admits(emptied.guard.introduction())).isFalse();
+        assertThat(emptied.guard.admits(witness.guard.introduction())).isFalse();
+
+        witness.work();
+        assertThatThrownBy(emptied::work)
+                .isInstanceOf(RefusedDirectoryException.class)
+                .hasMessageContaining("etcdctl member remove 2, etcdctl member add m2 --peer-urls=http://127.0.0.1:2");
+        assertThat(emptied.inbox.isHeld()).isTrue();
+        assertThat(emptied.guard.admits(new Node(3, "c").guard.introduction())).isFalse();
+        assertThat(meet(new Node(2, "new"), new Node(1, "restored as well"))).isTrue();
+        assertThat(meet(witness, new Node(2, "b"))).isTrue();
+    }
+
+    @Test
+    void shouldRefuseAMemberThatItKnowsOnlyFromAnother() throws Exception {
+        Node first = new Node(1, "a");
+        meet(first, new Node(2, "b"));
+        meet(first, new Node(3, "c"));
+
+        assertThat(new Node(3, "c").guard.admits(new Node(2, "new").guard.introduction()))
+                .isFalse();
+    }
+
+    @Test
+    void shouldHoldMessagesUntilAllThatWasLearnedIsDurable() throws Exception {
+        Node node = new Node(1, "a");
+        node.guard.admits("2=b");
+        node.guard.doWork(0);
+        node.guard.admits("3=c");
+        assertThat(node.inbox.isHeld()).isTrue();
+
+        node.syncs.remove().run();
+        assertThat(node.inbox.isHeld()).isTrue();
+        node.work();
+        assertThat(node.inbox.isHeld()).isFalse();
+        node.guard.admits("3=c,2=b");
+        assertThat(node.inbox.isHeld()).isFalse();
+    }
+
+    @Test
+    void shouldEndAMemberThatHasServedOnlyForAMajority() throws Exception {
+        view = voters(5);
+        new Node(1, "a").serve();
+        Node node = new Node(1, "a");
+
+        assertThat(node.guard.admits("2=b,1=f")).isFalse();
+        assertThat(node.guard.admits("3=c,1=f")).isFalse();
+        assertThat(node.guard.admits("2=bb")).isTrue();
+        assertThat(node.guard.admits("4=d,1=f")).isFalse();
+        node.work();
+
+        node.guard.admits("5=e,1=f");
+        assertThatThrownBy(node::work).hasMessageContaining("known to 3, 4, 5 by");
+    }
+
+    /** The flags of the first member of a cluster that has grown name only that member. */
+    @Test
+    void shouldEndASoleFounderThatHasForgottenItsCluster() throws Exception {
+        view = voters(1);
+        Node fresh = new Node(1, "a");
+        fresh.guard.published();
+        fresh.work();
+        fresh.guard.admits("2=b,1=f");
+        assertThatThrownBy(fresh::work).isInstanceOf(RefusedDirectoryException.class);
+
+        Node settled = new Node(1, "a");
+        settled.serve();
+        settled.guard.admits("2=b,1=f");
+        settled.work();
+        settled.guard.admits("3=c,1=f");
+        assertThatThrownBy(settled::work).isInstanceOf(RefusedDirectoryException.class);
+    }
+
+    @Test
+    void shouldNotEndForRemovedMembersOrWhenForcedToANewCluster() throws Exception {
+        Node forced = new Node(1, "a", "--force-new-cluster");
+        assertThat(forced.guard.admits("2=b,1=f")).isFalse();
+        forced.work();
+
+        view = new Cluster.View(voters(1).members(), Set.of(2L), null, null);
+        Node node = new Node(1, "a");
+        assertThat(node.guard.admits("2=b,1=f")).isFalse();
+        node.work();
+    }
+
+    @Test
+    void shouldKeepRemovedMembersButLearnNone() throws Exception {
+        Node node = new Node(1, "a");
+        node.guard.admits("2=b,4=d");
+        view = new Cluster.View(view.members(), Set.of(4L, 5L), null, null);
+        node.guard.admits("3=c,5=e");
+
+        assertThat(node.guard.introduction()).isEqualTo("1=d0,2=b,4=d,3=c");
+    }
+
+    @Test
+    void shouldMakeRoomForMembersAmongTooManyStrangers() throws Exception {
+        Node node = new Node(1, "a");
+        node.guard.admits("2=b");
+        for (int i = 1; i < DirectoryIds.MEMBERS_MAX - 1; i++) {
+            node.guard.admits("f" + i + "=1");
+        }
+        node.guard.admits("3=c");
+
+        assertThat(node.guard.introduction()).isEqualTo("1=d0,2=b,3=c");
+    }
+
+    @Test
+    void shouldRefuseOrReadAnyText() throws Exception {
+        long seed = Seed.choose();
+        Random random = new Random(seed);
+        Node node = new Node(1, "a", "--force-new-cluster");
+        for (int i = 0; i < 5000; i++) {
+            StringBuilder text = new StringBuilder();
+            random.ints(random.nextInt(12), 0, 9).forEach(at -> text.append("12f==,,- ".charAt(at)));
+            if (node.guard.admits(text.toString())) {
+                assertThat(text).as("seed %s", seed).matches("\\w+=\\w+(,\\w+=\\w+)*");
+            }
+        }
+        assertThat(node.guard.introduction()).startsWith("1=d0,");
+    }
+
+    @Test
+    void shouldTakeANewIdAfterAnyDamageOfTheFile() throws Exception {
+        meet(new Node(1, "a"), new Node(2, "b"));
+        Path file = root.resolve("a").resolve(DirectoryIdFile.NAME);
+        byte[] sound = Files.readAllBytes(file);
+        for (int i = 0; i < sound.length; i += 3) {
+            byte[] damaged = sound.clone();
+            damaged[i] ^= 1;
+            Files.write(file, damaged);
+            assertThat(new Node(1, "a").guard.introduction())
+                    .as("byte %s", i)
+                    .isEqualTo("1=" + Long.toHexString(nextId.get() - 1));
+        }
+        Files.write(file, sound);
+        assertThat(new Node(3, "a").guard.introduction()).doesNotContain("1=");
+    }
+
+    private static boolean meet(Node asking, Node asked) throws Exception {
+        boolean admitted = asked.guard.admits(asking.guard.introduction());
+        assertThat(asking.guard.admits(asked.guard.introduction())).isEqualTo(admitted);
+        asking.work();
+        asked.work();
+        return admitted;
+    }
+
+    private static Cluster.View voters(int count) {
+        List<Member> members = LongStream.rangeClosed(1, count)
+                .mapToObj(id -> new Member(id, List.of(), false, "", List.of()))
+                .toList();
+        return new Cluster.View(members, Set.of(), null, null);
+    }
+
+    /** One start of a member. */
+    private final class Node {
+        final RaftInbox inbox = new RaftInbox(() -> {});
+        final Queue<Runnable> syncs = new ArrayDeque<>();
+        final DirectoryGuard guard;
+
+        Node(long member, String directory, String... flags) throws IOException {
+            DirectoryIdFile file = new DirectoryIdFile(
+                    Files.createDirectories(root.resolve(directory)),
+                    new MemberIdentity(CLUSTER, member),
+                    nextId::getAndIncrement);
+            Outcome.Start start = (Outcome.Start) CommandLine.read(List.of(flags), Map.of());
+            guard = new DirectoryGuard(start.config(), file, () -> view, inbox, () -> {}, syncs::add);
+        }
+
+        void work() throws Exception {
+            guard.doWork(0);
+            while (!syncs.isEmpty()) {
+                syncs.remove().run();
+            }
+        }
+
+        void serve() throws Exception {
+            guard.published();
+            guard.doWork(0);
+            guard.doWork(guard.nextDeadlineNanos());
+        }
+    }
+}
