@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodic tasks of the leader: the cluster's version, automatic compaction, corruption checks, and clearing the
- * NOSPACE alarm. Created and closed by the thread that starts the server; the duties run on the housekeeping thread.
+ * Periodic tasks of the leader: the cluster's version, automatic compaction and corruption checks; and of each member:
+ * clearing its NOSPACE alarm. Created and closed by the thread that starts the server; the duties run on the housekeeping thread.
  */
 public final class Housekeeping implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
@@ -64,7 +64,7 @@ public final class Housekeeping implements AutoCloseable {
                 config.downgradeCheckTime().toNanos(),
                 now);
         alarmRelease =
-                new NoSpaceAlarmRelease(stateMachine.quota(), stateMachine.alarms(), proposer, memberId, leading, now);
+                new NoSpaceAlarmRelease(stateMachine.quota(), stateMachine.alarms(), proposer, memberId, now);
         check = new CorruptionCheck(
                 memberId,
                 timeout,

@@ -8,12 +8,11 @@ import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Disarms the leader's own NOSPACE alarm, through the log, when there is space again. etcd leaves that to the operator.
+ * Disarms this member's own NOSPACE alarm, through the log, when there is space again. etcd leaves that to the operator.
  * Confined to the thread that runs the duty.
  *
  * <p><b>Conditions.</b> The store was seen at or above the low-water mark, which is nine tenths of the quota, or had no
@@ -33,7 +32,6 @@ public final class NoSpaceAlarmRelease implements Duty {
     private final Alarms alarms;
     private final Proposer proposer;
     private final long memberId;
-    private final BooleanSupplier leading;
     private final AtomicBoolean disarming = new AtomicBoolean();
 
     private long nextCheckNanos;
@@ -45,19 +43,16 @@ public final class NoSpaceAlarmRelease implements Duty {
 
     private long aboveNanos;
 
-    /** @param leading whether this member is the leader */
     public NoSpaceAlarmRelease(
             BackendQuota quota,
             Alarms alarms,
             Proposer proposer,
             long memberId,
-            BooleanSupplier leading,
             long nowNanos) {
         this.quota = quota;
         this.alarms = alarms;
         this.proposer = proposer;
         this.memberId = memberId;
-        this.leading = leading;
         this.nextCheckNanos = nowNanos;
         this.aboveNanos = nowNanos;
     }
@@ -85,7 +80,7 @@ public final class NoSpaceAlarmRelease implements Duty {
             wasFull = wasFull && nowNanos - aboveNanos < BELOW_NANOS;
             return 0;
         }
-        if (!wasFull || nowNanos - aboveNanos < BELOW_NANOS || !leading.getAsBoolean()) {
+        if (!wasFull || nowNanos - aboveNanos < BELOW_NANOS) {
             return 0;
         }
         return proposeDisarm(inUse, mark) ? 1 : 0;

@@ -35,14 +35,13 @@ class NoSpaceAlarmReleaseTest {
     private final List<AlarmRequest> proposed = new ArrayList<>();
     private final List<Completion<MessageLite>> waiting = new ArrayList<>();
     private long inUse;
-    private boolean leading = true;
     private long second;
     private BackendQuota quota = new BackendQuota(LIMIT, () -> inUse);
     private NoSpaceAlarmRelease release = release(LIMIT);
 
     private NoSpaceAlarmRelease release(long limit) {
         quota = new BackendQuota(limit, () -> inUse);
-        return new NoSpaceAlarmRelease(quota, alarms, this::propose, SELF, () -> leading, 0);
+        return new NoSpaceAlarmRelease(quota, alarms, this::propose, SELF, 0);
     }
 
     private void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
@@ -155,17 +154,6 @@ class NoSpaceAlarmReleaseTest {
         after(1, 1000);
         after(60, 100);
         assertThat(proposed).isEmpty();
-    }
-
-    @Test
-    void shouldActOnlyOnTheLeader() {
-        leading = false;
-        after(1, 1000);
-        after(60, 100);
-        assertThat(proposed).isEmpty();
-        leading = true;
-        after(1, 100);
-        assertThat(proposed).hasSize(1);
     }
 
     @Test
