@@ -145,6 +145,10 @@ public final class WatchStream {
         return controlResponses.size() + progress.size() < CONTROL_RESPONSES_MAX;
     }
 
+    public int watcherCount() {
+        return watchers.size();
+    }
+
     /** The transport is ready for responses again. */
     public void onReady() {
         confinement.enter();

@@ -55,6 +55,10 @@ final class Client implements AutoCloseable {
         channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
     }
 
+    ManagedChannel channel() {
+        return channel;
+    }
+
     private KVGrpc.KVBlockingStub kv() {
         return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_LIMIT);
     }

@@ -1,5 +1,7 @@
 package dev.cairn.etcdutl;
 
+import java.util.stream.Stream;
+
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
@@ -51,20 +53,41 @@ final class ClusterConnection {
     @Option(names = "--password", description = "Password of the user.")
     private String password = variable("PASSWORD");
 
-    @Option(names = "--command-timeout", paramLabel = "DURATION", description = "Limit for each call (default: 5m).")
-    private String timeout = "5m";
+    @Option(names = "--command-timeout", paramLabel = "DURATION", description = "Limit for each call (default: 5m; 7s for doctor).")
+    private String timeout = "";
 
+    private final Duration defaultLimit;
     private String token = "";
+
+    ClusterConnection() {
+        this(Duration.ofMinutes(5));
+    }
+
+    ClusterConnection(Duration defaultLimit) {
+        this.defaultLimit = defaultLimit;
+    }
 
     private static String variable(String name) {
         return System.getenv().getOrDefault("ETCDCTL_" + name, "");
     }
 
+    List<String> endpoints() {
+        return Stream.of(endpoints.split(",", -1)).map(String::strip).toList();
+    }
+
+    Duration limit() throws ConfigException {
+        return timeout.isEmpty() ? defaultLimit : GoSyntax.duration(timeout);
+    }
+
+    boolean hasUser() {
+        return !user.isEmpty();
+    }
+
     /** Calls the first member that is available. */
     <R> R call(Function<AdminGrpc.AdminBlockingStub, R> request) throws IOException, ConfigException, CommandException {
         List<String> failures = new ArrayList<>();
-        for (String endpoint : endpoints.split(",", -1)) {
-            ManagedChannel channel = open(endpoint.strip());
+        for (String endpoint : endpoints()) {
+            ManagedChannel channel = open(endpoint);
             try {
                 return call(channel, request);
             } catch (StatusRuntimeException e) {
@@ -79,12 +102,13 @@ final class ClusterConnection {
         throw new CommandException(String.join("; ", failures), CommandException.FAILURE);
     }
 
-    private <R> R call(ManagedChannel channel, Function<AdminGrpc.AdminBlockingStub, R> request)
+    /** Logs in first if there is a user. */
+    <R> R call(ManagedChannel channel, Function<AdminGrpc.AdminBlockingStub, R> request)
             throws ConfigException, CommandException {
-        Duration limit = GoSyntax.duration(timeout);
+        Duration limit = limit();
         boolean hadToken = !token.isEmpty();
         Metadata headers = new Metadata();
-        if (!user.isEmpty()) {
+        if (hasUser()) {
             token = hadToken
                     ? token
                     : AuthGrpc.newBlockingStub(channel)
@@ -129,7 +153,8 @@ final class ClusterConnection {
                 .build();
     }
 
-    private ManagedChannel open(String endpoint) throws IOException, ConfigException {
+    /** The caller shuts the channel down. */
+    ManagedChannel open(String endpoint) throws IOException, ConfigException {
         String scheme = authorities.isEmpty() && certificate.isEmpty() && !trustsAll ? "http://" : "https://";
         EtcdUrl url = EtcdUrl.parse((endpoint.contains("://") ? endpoint : scheme + endpoint).replaceFirst("/$", ""));
         if (url.unixSocket()) {

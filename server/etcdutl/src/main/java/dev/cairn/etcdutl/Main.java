@@ -27,6 +27,7 @@ import picocli.CommandLine.Option;
             AuditCommand.class,
             CheckCommand.class,
             DefragCommand.class,
+            DoctorCommand.class,
             DumpCommand.class,
             ExportCommand.class,
             HashKvCommand.class,

@@ -1,5 +1,16 @@
 package dev.cairn.server;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
+import java.util.ArrayList;
+import dev.cairn.proto.cairnpb.Vitals;
+import dev.cairn.rpc.DiagnosisCalls;
+import dev.cairn.member.thread.Watchdog;
+import dev.cairn.member.diagnosis.LargestPrefixes;
+import dev.cairn.member.diagnosis.SelfObserver;
+import dev.cairn.member.diagnosis.Timeline;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
 import dev.cairn.config.AuditSettings;
@@ -8,7 +19,6 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.accounting.PrefixMonitor;
 import dev.cairn.member.accounting.QuotaResumption;
-import dev.cairn.member.accounting.Timeline;
 import dev.cairn.member.api.EtcdVersion;
 import dev.cairn.member.audit.AuditLog;
 import dev.cairn.member.audit.AuditRecord;
@@ -40,10 +50,14 @@ final class Administration implements AutoCloseable {
     final PeerReports reports;
     final AdminService service;
     final QuotaResumption quotas;
+    final SelfObserver observer;
+    final DiagnosisCalls diagnosis;
 
     private final MemberCore core;
     private final Metrics metrics;
     private final Timeline timeline;
+    private final HostVitals host;
+    private final long backupIntervalSeconds;
     private final PrefixMonitor monitor;
 
     // Apart from the threads for ranges, so that no client waits for a person who looks around.
@@ -57,15 +71,19 @@ final class Administration implements AutoCloseable {
             PeerLinks peers,
             Metrics metrics,
             AuditLog audit,
+            Supplier<Watchdog.@Nullable Stall> stall,
             ThreadOwner threads) {
         this.core = core;
         this.metrics = metrics;
         this.audit = audit;
         pages = threads.newPool("etcd-browse", 1, QUEUED_READS_MAX);
         scans = threads.newPool("etcd-usage", 1, QUEUED_READS_MAX);
-        timeline = new Timeline(metrics);
+        observer = new SelfObserver(config, core, metrics, stall);
+        timeline = observer.timeline();
+        host = new HostVitals(config, pages);
+        backupIntervalSeconds = config.backups().map(each -> each.interval().toSeconds()).orElse(0L);
         monitor = new PrefixMonitor(core.stateMachine().store(), config.accountingPrefixes(), metrics.prefixes, scans);
-        reports = new PeerReports(core.replication().cluster(), peers.client(), this::report);
+        reports = new PeerReports(core.replication().cluster(), peers.client(), this::reportWithParts);
         quotas = new QuotaResumption(
                 core.stateMachine().store().quotas(),
                 core.replication().cluster(),
@@ -80,14 +98,15 @@ final class Administration implements AutoCloseable {
                 core.replication().status(),
                 core.replication().internalProposer(),
                 core.accessControl().access());
-        service = new AdminService(local, reports, audit.recent(), timeline, pages, scans);
+        diagnosis = new DiagnosisCalls(local.id(), local.access(), reports, new LargestPrefixes(local.store(), scans));
+        service = new AdminService(local, reports, audit.recent(), timeline, diagnosis, pages, scans);
     }
 
     List<Duty> duties(long nowNanos) {
-        return List.of(
-                PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork),
-                PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor),
-                PeriodicDuties.onlyEvery(Timeline.INTERVAL.toNanos(), nowNanos, timeline));
+        List<Duty> duties = new ArrayList<>(observer.duties(nowNanos));
+        duties.add(PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork));
+        duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor));
+        return duties;
     }
 
     void register(QueueMetrics queueMetrics) {
@@ -99,6 +118,11 @@ final class Administration implements AutoCloseable {
         var action = new AuditRecord.Action(AuditSettings.Kind.WRITE, "LeaseExpiry", List.of(), "", lease);
         audit.add(
                 new AuditRecord(System.currentTimeMillis(), AuditRecord.Client.SERVER, action, "OK", revision, false));
+    }
+
+    private CompletionStage<MemberReport> reportWithParts(ReportRequest request) {
+        return (request.getVitals() ? host.get() : CompletableFuture.completedFuture(Vitals.getDefaultInstance()))
+                .thenApply(ofHost -> observer.extend(report(request), ofHost, request));
     }
 
     private MemberReport report(ReportRequest request) {
@@ -123,6 +147,7 @@ final class Administration implements AutoCloseable {
         BackupMetrics backups = metrics.scheduledBackups();
         if (backups != null) {
             report.getBackupsBuilder()
+                    .setIntervalSeconds(backupIntervalSeconds)
                     .setLastSuccessSeconds((long) backups.lastSuccessSeconds.value())
                     .setLastBytes((long) backups.lastBytes.value())
                     .setLastRevision((long) backups.lastRevision.value())

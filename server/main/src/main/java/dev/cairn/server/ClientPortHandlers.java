@@ -1,5 +1,7 @@
 package dev.cairn.server;
 
+import dev.cairn.member.diagnosis.DiagnosisText;
+import dev.cairn.proto.cairnpb.Diagnosis;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ConsoleMode;
 import dev.cairn.config.ServerConfig;
@@ -84,7 +86,16 @@ final class ClientPortHandlers {
         if (v2 != null) {
             v2.addTo(pages);
         }
-        return new ClientPort.Content(services, List.of(), calls, server.audited(pages), pages(Router.plain()));
+        return new ClientPort.Content(services, List.of(), calls, server.audited(pages), metricsPages());
+    }
+
+    /** Only these URLs respond while a member that has just started waits for a quorum. */
+    private Router metricsPages() {
+        Router router = pages(Router.plain());
+        router.get("/diagnosis", request -> server.diagnosis()
+                .diagnose(Diagnosis.Detail.PUBLIC)
+                .thenApply(diagnosis -> HttpResponse.plain(200, DiagnosisText.of(diagnosis))));
+        return router;
     }
 
     private void addGateway(Router router, List<ServerServiceDefinition> services, GrpcMetrics calls) {

@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.rpc.ClientMeter;
 import dev.cairn.backup.SnapshotStreams;
 import dev.cairn.cluster.peer.MemberPromotion;
 import dev.cairn.cluster.peer.PeerLinks;
@@ -80,8 +81,12 @@ final class ClientServices {
         leaderWatch = new LeaderWatch(replication.status());
         interceptors = List.of(
                 new Caller.Interceptor(),
+                new CallMeter(
+                        metrics.server,
+                        new ClientMeter(administration.observer.clients(), access),
+                        config.warningUnaryRequestDuration(),
+                        config.warningApplyDuration()),
                 new ClientMetadata(replication.status(), leaderWatch, metrics.server.clientRequestsTotal),
-                new CallMeter(metrics.server, config.warningUnaryRequestDuration(), config.warningApplyDuration()),
                 new LearnerInterceptor(replication.status()),
                 new AuditInterceptor(administration.audit, access));
         all = List.of(

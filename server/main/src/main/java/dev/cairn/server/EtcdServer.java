@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.rpc.DiagnosisCalls;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.backup.OutgoingSnapshots;
@@ -188,7 +189,7 @@ public final class EtcdServer implements AutoCloseable {
         core = new MemberCore(config, state, tokens, hasher, meter, new InProcess(network, directoryIds));
         core.published().thenRun(peers.directories()::published);
         logins = new Logins(core, hasher, random, threads);
-        administration = new Administration(config, core, peers, metrics, audit, threads);
+        administration = new Administration(config, core, peers, metrics, audit, this::stall, threads);
         published = core.published().thenCompose(done -> administration.quotas.await());
         services = new ClientServices(
                 config, core, logins, administration, peers, metrics, meter, tracing, readers, fullScans, backups);
@@ -444,6 +445,10 @@ public final class EtcdServer implements AutoCloseable {
     /** A handler for one connection to a peer URL, for requests to {@code /raft}. */
     public ChannelHandler newRaftHandler() {
         return peers.newHandler();
+    }
+
+    DiagnosisCalls diagnosis() {
+        return administration.diagnosis;
     }
 
     PeerReports reports() {

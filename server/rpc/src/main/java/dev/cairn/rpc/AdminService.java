@@ -1,11 +1,16 @@
 package dev.cairn.rpc;
 
+import dev.cairn.proto.cairnpb.EventsResponse;
+import dev.cairn.proto.cairnpb.ClientsResponse;
+import dev.cairn.proto.cairnpb.TimelineResponse;
+import dev.cairn.proto.cairnpb.TimelineRequest;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.member.diagnosis.Timeline;
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.accounting.KeyExplorer;
-import dev.cairn.member.accounting.Timeline;
 import dev.cairn.member.accounting.UsageReport;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
@@ -60,6 +65,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private final MemberReports reports;
     private final RecentAudit audit;
     private final Timeline timeline;
+    private final DiagnosisCalls diagnosis;
     private final Executor pages;
     private final Executor scans;
 
@@ -68,12 +74,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
      * @param scans runs reads of the whole store
      */
     public AdminService(
-            Local member, MemberReports reports, RecentAudit audit, Timeline timeline, Executor pages, Executor scans) {
+            Local member, MemberReports reports, RecentAudit audit, Timeline timeline, DiagnosisCalls diagnosis, Executor pages, Executor scans) {
         this.member = member;
         this.store = member.store();
         this.reports = reports;
         this.audit = audit;
         this.timeline = timeline;
+        this.diagnosis = diagnosis;
         this.pages = pages;
         this.scans = scans;
     }
@@ -259,6 +266,26 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                         .setUser(member.access().nameOf(Caller.current().credentials()))
                         .setMember(member.name())
                         .build());
+    }
+
+    @Override
+    public void diagnose(NoArguments request, StreamObserver<Diagnosis> call) {
+        diagnosis.diagnose(call);
+    }
+
+    @Override
+    public void timeline(TimelineRequest request, StreamObserver<TimelineResponse> call) {
+        diagnosis.timeline(request, call);
+    }
+
+    @Override
+    public void clients(NoArguments request, StreamObserver<ClientsResponse> call) {
+        diagnosis.clients(call);
+    }
+
+    @Override
+    public void events(NoArguments request, StreamObserver<EventsResponse> call) {
+        diagnosis.events(call);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.cairn.rpc;
 
+import dev.cairn.member.diagnosis.ClientTable.Client;
+import dev.cairn.member.diagnosis.ClientTable.Kind;
 import com.google.protobuf.MessageLite;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.member.api.RequestText;
@@ -28,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures unary calls and logs slow ones, with etcd's messages and fields. Each call costs two small objects and two
+ * Measures unary calls, counts them for their clients, and logs slow ones, with etcd's messages and fields. Each call costs two small objects and two
  * readings of the clock; texts and sizes are computed only for slow calls. Thread-safe.
  */
 public final class CallMeter implements ServerInterceptor {
@@ -38,6 +40,7 @@ public final class CallMeter implements ServerInterceptor {
     private final long expectedReadNanos;
     private final long slowNanos;
     private final ServerMetrics metrics;
+    private final ClientMeter clients;
     private final Outcomes ranges;
     private final Outcomes readTxns;
     private final Outcomes rangeExecutions;
@@ -74,7 +77,8 @@ public final class CallMeter implements ServerInterceptor {
      * @param slow calls that take longer are logged
      * @param expectedRead reads that take longer are logged as well
      */
-    public CallMeter(ServerMetrics metrics, Duration slowCall, Duration expectedRead) {
+    public CallMeter(ServerMetrics metrics, ClientMeter clients, Duration slowCall, Duration expectedRead) {
+        this.clients = clients;
         this.metrics = metrics;
         this.slowNanos = slowCall.toNanos();
         this.expectedRead = expectedRead;
@@ -92,9 +96,9 @@ public final class CallMeter implements ServerInterceptor {
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
         if (call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY) {
-            return next.startCall(call, metadata);
+            return clients.startStream(call, metadata, next);
         }
-        Timed<Q, R> timed = new Timed<>(call);
+        Timed<Q, R> timed = new Timed<>(call, clients.ofUnaryCall(metadata));
         return new Recording<>(timed, next.startCall(timed, metadata));
     }
 
@@ -110,8 +114,19 @@ public final class CallMeter implements ServerInterceptor {
         @Override
         public void onMessage(Q message) {
             timed.request = message;
+            timed.kind = ClientMeter.kindOf(message);
+            timed.client.received(timed.kind, ClientMeter.bytesOf(message));
             timed.startNanos = System.nanoTime();
             super.onMessage(message);
+        }
+
+        /** In an outage most clients give up before the server's timeout. */
+        @Override
+        public void onCancel() {
+            if (timed.kind != Kind.OTHER && !timed.closed) {
+                timed.client.failed();
+            }
+            super.onCancel();
         }
     }
 
@@ -120,23 +135,34 @@ public final class CallMeter implements ServerInterceptor {
      * thread that responds.
      */
     private final class Timed<Q, R> extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
+        private final Client client;
         private @Nullable Q request;
         private @Nullable R response;
+        private Kind kind = Kind.OTHER;
         private long startNanos;
 
-        Timed(ServerCall<Q, R> call) {
+        /** A cancellation that misses this only miscounts one error. */
+        private boolean closed;
+
+        Timed(ServerCall<Q, R> call, Client client) {
             super(call);
+            this.client = client;
         }
 
         @Override
         public void sendMessage(R message) {
             response = message;
+            client.sent(ClientMeter.bytesOf(message));
             super.sendMessage(message);
         }
 
         @Override
         public void close(Status status, Metadata trailers) {
+            closed = true;
             super.close(status, trailers);
+            if (ClientMeter.isServerFault(status) && ClientMeter.accessesKeys(getMethodDescriptor())) {
+                client.failed();
+            }
             if (request instanceof MessageLite message) {
                 finished(this, message, status, System.nanoTime() - startNanos);
             }
@@ -151,11 +177,19 @@ public final class CallMeter implements ServerInterceptor {
             ranges.observe(status.isOk(), nanos);
             rangeExecutions.observe(status.isOk(), nanos);
             slowRead("read-only range ", request, call.response, status, nanos);
-        } else if (executed && request instanceof TxnRequest txn && RequestChecks.isReadOnly(txn)) {
+        } else if (executed && request instanceof TxnRequest && call.kind == Kind.READ) {
             readTxns.observe(status.isOk(), nanos);
             slowRead("read-only txn ", request, call.response, status, nanos);
         }
         boolean slow = nanos > slowNanos;
+        if (call.kind != Kind.OTHER) {
+            if (status.isOk()) {
+                call.client.served(call.kind, nanos);
+            }
+            if (slow) {
+                call.client.wasSlow();
+            }
+        }
         if (slow || LOG.isDebugEnabled()) {
             Stats stats = Stats.of(request, call.response);
             Object remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);

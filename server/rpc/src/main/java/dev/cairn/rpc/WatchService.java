@@ -1,5 +1,6 @@
 package dev.cairn.rpc;
 
+import dev.cairn.member.diagnosis.ClientTable;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
@@ -63,6 +64,8 @@ public final class WatchService {
         private final ServerCallStreamObserver<EncodedResponse> call;
         private final Caller caller;
         private final WatchStream stream;
+        private final ClientTable.@Nullable Client client = ClientMeter.ofCurrentStream();
+        private int countedWatchers;
         private boolean requested;
         private boolean ended;
 
@@ -141,6 +144,8 @@ public final class WatchService {
         /** etcd measures the turns of a loop that it runs for each stream. Here each response counts as one turn. */
         private void sent(int events, long nanos) {
             if (events == 0) {
+                // Each start and end of a watcher has such a response.
+                countWatchers();
                 metrics.watchSendLoopControlStreamDurationSeconds.observeNanos(nanos);
             } else {
                 metrics.watchSendLoopWatchStreamDurationSeconds.observeNanos(nanos);
@@ -187,6 +192,14 @@ public final class WatchService {
         private void release() {
             ended = true;
             stream.close();
+            countWatchers();
+        }
+
+        private void countWatchers() {
+            if (client != null) {
+                client.addWatchers(stream.watcherCount() - countedWatchers);
+                countedWatchers = stream.watcherCount();
+            }
         }
     }
 

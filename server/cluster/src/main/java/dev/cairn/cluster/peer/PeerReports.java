@@ -1,5 +1,8 @@
 package dev.cairn.cluster.peer;
 
+import java.util.concurrent.CompletionException;
+import java.io.IOException;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.membership.Cluster;
@@ -22,53 +25,69 @@ import java.util.function.Function;
 /** Both sides of the peer path on which members of Cairn report about themselves. etcd responds with 404. */
 public final class PeerReports implements MemberReports {
     private static final String PATH = "/cairn/report";
-    private static final Duration LIMIT = Duration.ofSeconds(2);
+
+    /** Longer than the limit for a connection, which tells a machine that is gone from a process that is frozen. */
+    private static final Duration LIMIT = Duration.ofMillis(2250);
 
     private final Cluster cluster;
     private final PeerClient client;
-    private final Function<ReportRequest, MemberReport> localReport;
+    private final Function<ReportRequest, CompletionStage<MemberReport>> localReport;
 
-    public PeerReports(Cluster cluster, PeerClient client, Function<ReportRequest, MemberReport> localReport) {
+    public PeerReports(Cluster cluster, PeerClient client, Function<ReportRequest, CompletionStage<MemberReport>> localReport) {
         this.cluster = cluster;
         this.client = client;
         this.localReport = localReport;
     }
 
     public void addTo(Router router) {
-        router.any(PATH, request -> PeerHandlers.now(respond(request)));
+        router.any(PATH, this::respond);
     }
 
-    private HttpResponse respond(HttpRequest request) {
+    private CompletionStage<HttpResponse> respond(HttpRequest request) {
         try {
-            return HttpResponse.of(
-                    200,
-                    "application/protobuf",
-                    localReport.apply(ReportRequest.parseFrom(request.body())).toByteArray());
+            return localReport
+                    .apply(ReportRequest.parseFrom(request.body()))
+                    .thenApply(report -> HttpResponse.of(200, "application/protobuf", report.toByteArray()));
         } catch (InvalidProtocolBufferException e) {
-            return HttpResponse.plain(400, "error unmarshalling request\n");
+            return PeerHandlers.now(HttpResponse.plain(400, "error unmarshalling request\n"));
         }
     }
 
     @Override
     public CompletionStage<List<MemberOverview>> ask(ReportRequest request) {
         List<CompletableFuture<MemberOverview>> rows = new ArrayList<>();
+        long startNanos = System.nanoTime();
         for (Member member : cluster.view().members()) {
-            rows.add(
-                    member.id() == cluster.identity().memberId()
-                            ? CompletableFuture.completedFuture(rowOf(member, localReport.apply(request)))
-                            : ask(member, request, 0));
+            CompletionStage<MemberOverview> row = member.id() == cluster.identity().memberId()
+                    ? localReport.apply(request).thenApply(report -> rowOf(member, report))
+                    : ask(member, request);
+            rows.add(row.exceptionally(failure -> silentRow(member, failure, System.nanoTime() - startNanos))
+                    .toCompletableFuture());
         }
         return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))
                 .thenApply(all -> rows.stream().map(CompletableFuture::join).toList());
     }
 
-    private CompletableFuture<MemberOverview> ask(Member member, ReportRequest request, int url) {
-        if (url == member.peerUrls().size()) {
-            return CompletableFuture.completedFuture(rowOf(member).build());
-        }
-        return client.exchange("POST", member.peerUrls().get(url), PATH, Map.of(), request.toByteArray(), LIMIT)
-                .thenCompose(reply -> read(member, reply))
-                .exceptionallyCompose(failure -> ask(member, request, url + 1));
+    /** Asks all URLs at once, so that one that is cut off does not delay the response. */
+    private CompletableFuture<MemberOverview> ask(Member member, ReportRequest request) {
+        CompletableFuture<MemberOverview> first = new CompletableFuture<>();
+        CompletableFuture<?>[] attempts = member.peerUrls().stream()
+                .map(url -> client.exchange("POST", url, PATH, Map.of(), request.toByteArray(), LIMIT)
+                        .thenCompose(reply -> read(member, reply))
+                        .thenAccept(first::complete))
+                .toArray(CompletableFuture[]::new);
+        CompletableFuture.allOf(attempts)
+                .whenComplete((all, failure) ->
+                        first.completeExceptionally(failure == null ? new IOException("no peer URL") : failure));
+        return first;
+    }
+
+    private static MemberOverview silentRow(Member member, Throwable failure, long waitedNanos) {
+        Throwable cause = failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        return rowOf(member)
+                .setError(String.valueOf(cause.getMessage()))
+                .setTimedOut(waitedNanos >= LIMIT.toNanos())
+                .build();
     }
 
     private CompletableFuture<MemberOverview> read(Member member, PeerClient.Reply reply) {
@@ -84,7 +103,9 @@ public final class PeerReports implements MemberReports {
             return CompletableFuture.completedFuture(
                     report.getId() == member.id()
                             ? rowOf(member, report)
-                            : rowOf(member).build());
+                            : rowOf(member)
+                                    .setError("another member responds at its URL")
+                                    .build());
         } catch (InvalidProtocolBufferException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -98,6 +119,8 @@ public final class PeerReports implements MemberReports {
         return MemberOverview.newBuilder()
                 .setId(member.id())
                 .setName(member.name())
-                .setLearner(member.learner());
+                .setLearner(member.learner())
+                .setUnstarted(!member.started())
+                .addAllClientUrls(member.clientUrls());
     }
 }

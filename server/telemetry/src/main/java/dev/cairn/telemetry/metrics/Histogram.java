@@ -23,6 +23,11 @@ public final class Histogram extends Series {
         }
     }
 
+    /** A histogram that is not exported, for calls from 32 microseconds to 17 seconds. */
+    public static Histogram ofCallSeconds() {
+        return new Histogram(doubling(32e-6, 20));
+    }
+
     /** Returns bounds that double from each to the next. */
     static double[] doubling(double first, int count) {
         double[] bounds = new double[count];
@@ -67,6 +72,15 @@ public final class Histogram extends Series {
             count += bucket.sum();
         }
         return count;
+    }
+
+    /** The counts up to now. */
+    public Distribution distribution() {
+        long[] now = new long[counts.length];
+        for (int i = 0; i < now.length; i++) {
+            now[i] = counts[i].sum();
+        }
+        return new Distribution(bounds, now, sum.sum());
     }
 
     @Override

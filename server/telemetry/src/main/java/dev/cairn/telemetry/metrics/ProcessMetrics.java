@@ -10,7 +10,7 @@ import java.nio.file.Path;
  * Metrics that the operating system has about this process, read from {@code /proc} for each scrape. They are omitted
  * on systems without {@code /proc}. Micrometer has no binder for them. Thread-safe.
  */
-final class ProcessMetrics {
+public final class ProcessMetrics {
     private static final Path PROC = Path.of("/proc/self");
     private static final double CLOCK_TICKS_PER_SECOND = 100;
     private static final double PAGE_BYTES = 4096;
@@ -19,6 +19,11 @@ final class ProcessMetrics {
     private static final int STAT_RSS = 21;
 
     private ProcessMetrics() {}
+
+    /** 0 on systems without {@code /proc}. */
+    public static long residentBytes() {
+        return (long) (stat(STAT_RSS) * PAGE_BYTES);
+    }
 
     static void addTo(Registry registry) {
         registry.callback(

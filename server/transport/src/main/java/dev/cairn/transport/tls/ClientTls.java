@@ -144,7 +144,7 @@ public final class ClientTls {
                 TlsFile.read(certificate.option(), certificate.path()), TlsFile.read(key.option(), key.path()));
     }
 
-    private static boolean anyTls(ServerConfig config) {
+    static boolean anyTls(ServerConfig config) {
         return config.listenClientUrls().stream().anyMatch(EtcdUrl::tls)
                 || config.listenClientHttpUrls().stream().anyMatch(EtcdUrl::tls)
                 || config.listenMetricsUrls().stream().anyMatch(EtcdUrl::tls);

@@ -1,0 +1,60 @@
+package dev.cairn.server;
+
+import dev.cairn.transport.tls.CertificateExpiries;
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.util.List;
+import dev.cairn.member.thread.NanoClock;
+import java.nio.file.Path;
+import dev.cairn.telemetry.metrics.ProcessMetrics;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.diagnosis.SharedResult;
+import java.util.concurrent.TimeUnit;
+import dev.cairn.proto.cairnpb.Vitals;
+
+/**
+ * The vitals that come from files: disk space, resident memory and certificates. They are read on request, on another
+ * thread, because a disk may hang. Thread-safe; never blocks.
+ */
+final class HostVitals {
+    private static final Duration WAIT = Duration.ofSeconds(1);
+    private static final long SHARED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final ServerConfig config;
+    private final SharedResult<Vitals> readings;
+    private volatile Vitals last = Vitals.getDefaultInstance();
+
+    HostVitals(ServerConfig config, Executor reader) {
+        this.config = config;
+        readings = new SharedResult<>(
+                () -> CompletableFuture.supplyAsync(this::read, reader), took -> SHARED_NANOS, NanoClock.SYSTEM);
+    }
+
+    /** Completes normally within a second: with the previous reading if a new one takes longer, or else with none. */
+    CompletableFuture<Vitals> get() {
+        return readings.getOr(WAIT, () -> last);
+    }
+
+    private Vitals read() {
+        Vitals.Builder vitals = Vitals.newBuilder()
+                .setResidentBytes(ProcessMetrics.residentBytes())
+                .addAllCertificates(CertificateExpiries.of(config));
+        for (Path directory : List.of(config.memberDir(), config.walDir())) {
+            try {
+                FileStore disk = Files.getFileStore(directory);
+                long free = disk.getUsableSpace();
+                if (vitals.getDiskBytes() == 0 || free < vitals.getDiskFreeBytes()) {
+                    vitals.setDiskFreeBytes(free).setDiskBytes(disk.getTotalSpace());
+                }
+            } catch (IOException | UnsupportedOperationException e) {
+                // Unknown, as for a member in memory.
+            }
+        }
+        last = vitals.build();
+        return last;
+    }
+}

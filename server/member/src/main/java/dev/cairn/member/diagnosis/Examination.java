@@ -1,0 +1,122 @@
+package dev.cairn.member.diagnosis;
+
+import java.util.Comparator;
+import java.util.List;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import dev.cairn.proto.cairnpb.Vitals;
+
+import dev.cairn.proto.cairnpb.MemberOverview.State;
+
+/** The reports of all members at one moment, and what several rules conclude from them. Immutable. */
+final class Examination {
+    private final long asker;
+    private final long leader;
+    private final List<MemberOverview> members;
+
+    /** @param asker the member that has collected the reports */
+    Examination(long asker, List<MemberOverview> rows) {
+        this.asker = asker;
+        leader = leaderOf(rows);
+        long committed = rows.stream()
+                .mapToLong(row -> vitals(row).getEarlierCommittedIndex())
+                .max()
+                .orElse(0);
+        members = rows.stream()
+                .map(row -> row.toBuilder().setState(stateOf(row, committed)).build())
+                .toList();
+    }
+
+    /** All zeros for a member that has told none. */
+    static Vitals vitals(MemberOverview member) {
+        return member.getReport().getVitals();
+    }
+
+    static boolean responds(MemberOverview member) {
+        return !member.getVersion().isEmpty();
+    }
+
+    /** The leader of the highest term. Followers believe in a dead one until their election timeout. */
+    private static long leaderOf(List<MemberOverview> rows) {
+        long named = rows.stream()
+                .map(Examination::vitals)
+                .filter(vitals -> vitals.getLeader() != 0)
+                .max(Comparator.comparingLong(Vitals::getTerm))
+                .map(Vitals::getLeader)
+                .orElse(0L);
+        boolean silent = rows.stream().anyMatch(row -> row.getId() == named && !responds(row));
+        return silent && !hasQuorum(rows) ? 0 : named;
+    }
+
+    private static boolean hasQuorum(List<MemberOverview> rows) {
+        List<MemberOverview> voters =
+                rows.stream().filter(row -> !row.getLearner()).toList();
+        return voters.stream().filter(Examination::responds).count() > voters.size() / 2;
+    }
+
+    private static State stateOf(MemberOverview row, long committed) {
+        Vitals vitals = vitals(row);
+        if (row.getRepairing()) {
+            return State.REPAIRING;
+        }
+        if (!responds(row)) {
+            return row.getUnstarted() ? State.UNSTARTED : row.getTimedOut() ? State.STUCK : State.DOWN;
+        }
+        if (!vitals.getStall().isEmpty()) {
+            return State.STUCK;
+        }
+        if (row.getReport().hasVitals() && vitals.getLeader() == 0) {
+            return State.NO_LEADER;
+        }
+        if (row.hasReport() && row.getReport().getAppliedIndex() < committed) {
+            return State.BEHIND;
+        }
+        return row.getReport().hasVitals() ? State.HEALTHY : State.UNKNOWN;
+    }
+
+    /** 0 if there is none. */
+    long leader() {
+        return leader;
+    }
+
+    /** Whether a majority of the voters responds. */
+    boolean hasQuorum() {
+        return hasQuorum(members);
+    }
+
+    /** With their states. */
+    List<MemberOverview> members() {
+        return members;
+    }
+
+    List<MemberOverview> membersThat(Predicate<MemberOverview> condition) {
+        return members.stream().filter(condition).toList();
+    }
+
+    /** The member with vitals that has applied most. It has the newest alarms and revisions. */
+    MemberOverview newest() {
+        return members.stream()
+                .filter(member -> member.getReport().hasVitals())
+                .max(Comparator.comparingLong(member -> member.getReport().getAppliedIndex()))
+                .orElse(MemberOverview.getDefaultInstance());
+    }
+
+    long highest(ToLongFunction<Vitals> figure) {
+        return members.stream().map(Examination::vitals).mapToLong(figure).max().orElse(0);
+    }
+
+    /** Empty for an ID that is no member's. */
+    Optional<MemberOverview> member(long id) {
+        return members.stream().filter(member -> member.getId() == id).findAny();
+    }
+
+    String name(long id) {
+        return Texts.name(id, member(id).map(MemberOverview::getName).orElse(""));
+    }
+
+    String askerName() {
+        return name(asker);
+    }
+}

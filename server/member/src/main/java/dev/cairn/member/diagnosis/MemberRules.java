@@ -1,0 +1,129 @@
+package dev.cairn.member.diagnosis;
+
+import java.util.ArrayList;
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.Latency;
+import java.util.List;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import java.util.Optional;
+import java.util.stream.Stream;
+import dev.cairn.proto.cairnpb.Vitals;
+
+import static dev.cairn.member.diagnosis.Examination.vitals;
+
+import dev.cairn.proto.cairnpb.Finding.Severity;
+
+/** Findings about the leader and the state of each member. Stateless. */
+final class MemberRules {
+    /** In ten minutes. A rolling restart of three members causes up to three. */
+    private static final long ELECTIONS_MIN = 4;
+
+    private static final long SLOW_MEDIAN_MICROS = 50_000;
+    private static final long MEDIAN_SYNCS_MIN = 3;
+
+    /** A bound of the histogram, so only a sync that really took longer exceeds it. */
+    private static final long SLOW_P99_MICROS = 512_000;
+
+    private MemberRules() {}
+
+    static List<Finding.Builder> findings(Examination cluster) {
+        List<Finding.Builder> findings = new ArrayList<>();
+        if (cluster.leader() == 0) {
+            findings.add(noLeader(cluster));
+        }
+        for (MemberOverview member : cluster.members()) {
+            Stream.of(ofState(cluster, member), slowDisk(member))
+                    .flatMap(Optional::stream)
+                    .forEach(finding -> findings.add(finding.addMembers(member.getId())));
+        }
+        long elections = cluster.highest(Vitals::getElections);
+        if (elections >= ELECTIONS_MIN) {
+            findings.add(FindingKind.FREQUENT_ELECTIONS
+                    .finding(Severity.WARNING, "The leader has changed " + elections + " times in ten minutes")
+                    .addEvidence("the term is now " + cluster.highest(Vitals::getTerm)));
+        }
+        return findings;
+    }
+
+    private static Finding.Builder noLeader(Examination cluster) {
+        List<MemberOverview> voters = cluster.membersThat(member -> !member.getLearner());
+        List<MemberOverview> silent =
+                voters.stream().filter(voter -> !Examination.responds(voter)).toList();
+        Finding.Builder finding = FindingKind.NO_LEADER
+                .finding(
+                        Severity.CRITICAL,
+                        cluster.hasQuorum()
+                                ? "No leader, although a majority responds"
+                                : "No leader: the quorum is lost")
+                .addEvidence(cluster.askerName() + " reaches " + (voters.size() - silent.size()) + " of "
+                        + voters.size() + " voters, itself included; a quorum is " + (voters.size() / 2 + 1));
+        for (MemberOverview voter : silent) {
+            finding.addMembers(voter.getId()).addEvidence(Texts.name(voter) + " does not respond");
+        }
+        return finding.addEvidence("writes, logins and linearizable reads fail");
+    }
+
+    private static Optional<Finding.Builder> ofState(Examination cluster, MemberOverview member) {
+        String name = "Member " + Texts.name(member);
+        Finding.Builder finding = switch (member.getState()) {
+            case DOWN -> FindingKind.MEMBER_DOWN
+                    .finding(Severity.WARNING, name + " is down")
+                    .addEvidence(silence(cluster, member));
+            case UNSTARTED -> FindingKind.MEMBER_DOWN
+                    .finding(Severity.WARNING, name + " was added, but has never started")
+                    .addEvidence(silence(cluster, member));
+            case STUCK -> FindingKind.MEMBER_STUCK
+                    .finding(Severity.WARNING, name + " is stuck")
+                    .addEvidence(
+                            member.getTimedOut()
+                                    ? silence(cluster, member) + "; it is frozen, overloaded, starting or cut off"
+                                    : vitals(member).getStall());
+            case BEHIND -> FindingKind.MEMBER_BEHIND
+                    .finding(Severity.WARNING, name + " is behind")
+                    .addEvidence(progress(cluster, member) + ", and lacks some that are older than four seconds");
+            case REPAIRING -> FindingKind.MEMBER_REPAIRING
+                    .finding(Severity.WARNING, name + " is under repair")
+                    .addEvidence(member.hasReport() ? progress(cluster, member) : "it does not serve yet");
+            case NO_LEADER -> cluster.leader() == 0
+                    ? null
+                    : FindingKind.MEMBER_CUT_OFF
+                            .finding(Severity.WARNING, name + " has no contact with the leader")
+                            .addEvidence("it knows no leader, while others follow " + cluster.name(cluster.leader()));
+            case HEALTHY, UNKNOWN, UNRECOGNIZED -> null;
+        };
+        if (finding != null && !member.getLearner() && cluster.leader() != 0 && spareVoters(cluster) == 0) {
+            finding.addEvidence("the cluster loses its quorum if one more voter fails");
+        }
+        return Optional.ofNullable(finding);
+    }
+
+    private static int spareVoters(Examination cluster) {
+        List<MemberOverview> voters = cluster.membersThat(member -> !member.getLearner());
+        int responding =
+                (int) voters.stream().filter(Examination::responds).count();
+        return responding - (voters.size() / 2 + 1);
+    }
+
+    private static String silence(Examination cluster, MemberOverview member) {
+        return cluster.askerName() + " gets no report from it"
+                + (member.getError().isEmpty() ? "" : ": " + member.getError());
+    }
+
+    private static String progress(Examination cluster, MemberOverview member) {
+        return "it has applied " + member.getReport().getAppliedIndex() + " of "
+                + cluster.highest(Vitals::getCommittedIndex) + " entries";
+    }
+
+    private static Optional<Finding.Builder> slowDisk(MemberOverview member) {
+        Latency syncs = vitals(member).getSyncs();
+        boolean usuallySlow = syncs.getCount() >= MEDIAN_SYNCS_MIN && syncs.getP50Micros() >= SLOW_MEDIAN_MICROS;
+        if (!usuallySlow && syncs.getP99Micros() <= SLOW_P99_MICROS) {
+            return Optional.empty();
+        }
+        return Optional.of(FindingKind.SLOW_DISK
+                .finding(Severity.WARNING, "The disk of " + Texts.name(member) + " is slow")
+                .addEvidence("syncs of the log in the last seconds: " + syncs.getCount() + ", p50 "
+                        + syncs.getP50Micros() / 1000 + " ms, p99 " + syncs.getP99Micros() / 1000
+                        + " ms; a sound disk takes less than 10 ms"));
+    }
+}

@@ -1,0 +1,149 @@
+package dev.cairn.member.diagnosis;
+
+import dev.cairn.proto.cairnpb.ActiveAlarm;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.time.Duration;
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.telemetry.logging.HumanBytes;
+import dev.cairn.mvcc.KeyText;
+import java.util.List;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.MemberReport;
+import java.util.Optional;
+import dev.cairn.proto.cairnpb.UsageResponse;
+import dev.cairn.proto.cairnpb.Vitals;
+
+import static dev.cairn.member.diagnosis.Examination.vitals;
+
+import dev.cairn.proto.cairnpb.Finding.Severity;
+
+/** Findings about alarms, the quota, disks and history. Stateless. */
+final class SpaceRules {
+    private static final double LOW_SPACE_SHARE = 0.8;
+
+    /** The log reserves its next segment, of 64 MB, in advance. */
+    private static final long DISK_CRITICAL_BYTES = 128_000_000;
+
+    // A disk is nearly full if it is below both.
+    private static final double DISK_WARNING_SHARE = 0.1;
+    private static final long DISK_WARNING_BYTES = 2_000_000_000;
+
+    private static final long UNCOMPACTED_NOTICE_REVISIONS = 1000;
+    private static final long UNCOMPACTED_WARNING_REVISIONS = 1_000_000;
+    private static final Duration UNCOMPACTED_TIME = Duration.ofHours(1);
+
+    private SpaceRules() {}
+
+    static boolean runsOut(MemberOverview member) {
+        return usedShare(member) >= LOW_SPACE_SHARE
+                || isDiskLow(vitals(member))
+                || !alarms(member, AlarmType.NOSPACE).isEmpty();
+    }
+
+    static List<Finding.Builder> findings(Examination cluster, UsageResponse usage) {
+        List<Finding.Builder> findings = new ArrayList<>();
+        List<Long> corrupt = alarms(cluster.newest(), AlarmType.CORRUPT);
+        if (!corrupt.isEmpty()) {
+            findings.add(alarm(cluster, FindingKind.CORRUPT, "CORRUPT alarm: the members' data differs", corrupt));
+        }
+        List<Long> full = alarms(cluster.newest(), AlarmType.NOSPACE);
+        MemberOverview fullest = Collections.max(cluster.members(), Comparator.comparingDouble(SpaceRules::usedShare));
+        if (!full.isEmpty()) {
+            findings.add(alarm(cluster, FindingKind.NOSPACE, "NOSPACE alarm: writes are refused", full)
+                    .addEvidence(quotaUse(fullest))
+                    .addAllEvidence(fillers(usage)));
+        } else if (usedShare(fullest) >= LOW_SPACE_SHARE) {
+            findings.add(FindingKind.LOW_SPACE
+                    .finding(Severity.WARNING, "The store is nearly full")
+                    .addEvidence(quotaUse(fullest))
+                    .addAllEvidence(fillers(usage)));
+        }
+        for (MemberOverview member : cluster.membersThat(each -> isDiskLow(vitals(each)))) {
+            findings.add(fullDisk(member).addAllEvidence(fillers(usage)));
+        }
+        noCompaction(cluster, fullest).ifPresent(findings::add);
+        return findings;
+    }
+
+    private static List<Long> alarms(MemberOverview witness, AlarmType type) {
+        return vitals(witness).getAlarmsList().stream()
+                .filter(alarm -> alarm.getType().equals(type.name()))
+                .map(ActiveAlarm::getMember)
+                .toList();
+    }
+
+    private static Finding.Builder alarm(Examination cluster, FindingKind kind, String summary, List<Long> members) {
+        Finding.Builder finding = kind.finding(Severity.CRITICAL, summary).addAllMembers(members);
+        for (long id : members) {
+            finding.addEvidence(
+                    id == 0
+                            ? "the alarm names no member"
+                            : "the alarm names " + cluster.name(id)
+                                    + (cluster.member(id).isEmpty() ? ", which is no longer a member" : ""));
+        }
+        return finding;
+    }
+
+    /** 0 without a quota. */
+    private static double usedShare(MemberOverview member) {
+        MemberReport report = member.getReport();
+        return report.getDbQuotaBytes() <= 0 ? 0 : (double) report.getDbBytesInUse() / report.getDbQuotaBytes();
+    }
+
+    private static String quotaUse(MemberOverview member) {
+        MemberReport report = member.getReport();
+        return report.getDbQuotaBytes() <= 0
+                ? "no member that responds has a quota"
+                : Texts.name(member) + " uses " + Texts.share(report.getDbBytesInUse(), report.getDbQuotaBytes());
+    }
+
+    private static List<String> fillers(UsageResponse usage) {
+        return usage.getGroupsList().stream()
+                .map(group -> (group.getPrefix().isEmpty() ? "keys without a slash" : KeyText.of(group.getPrefix()))
+                        + ": " + HumanBytes.text(group.getBytes()) + " in " + group.getKeys() + " keys, and "
+                        + HumanBytes.text(group.getHistoryBytes()) + " of history")
+                .toList();
+    }
+
+    private static boolean isDiskLow(Vitals vitals) {
+        long free = vitals.getDiskFreeBytes();
+        return vitals.getDiskBytes() > 0
+                && (free < DISK_CRITICAL_BYTES
+                        || (free < DISK_WARNING_BYTES && free < DISK_WARNING_SHARE * vitals.getDiskBytes()));
+    }
+
+    private static Finding.Builder fullDisk(MemberOverview member) {
+        Vitals vitals = vitals(member);
+        return FindingKind.FULL_DISK
+                .finding(
+                        vitals.getDiskFreeBytes() < DISK_CRITICAL_BYTES ? Severity.CRITICAL : Severity.WARNING,
+                        "The disk of " + Texts.name(member) + " is nearly full")
+                .addMembers(member.getId())
+                .addEvidence(Texts.share(vitals.getDiskFreeBytes(), vitals.getDiskBytes()) + " are free")
+                .addEvidence("the store takes up to " + HumanBytes.text(member.getReport().getDbBytes()));
+    }
+
+    private static Optional<Finding.Builder> noCompaction(Examination cluster, MemberOverview fullest) {
+        // Only the leader's setting has an effect.
+        Vitals vitals = vitals(cluster.member(cluster.leader())
+                .filter(leader -> leader.getReport().hasVitals())
+                .orElse(cluster.newest()));
+        long revisions = vitals.getRevision() - vitals.getCompactRevision();
+        Duration time = Duration.ofMillis(cluster.highest(Vitals::getUncompactedMillis));
+        boolean never = vitals.getCompactRevision() == 0;
+        if (vitals.getAutoCompaction()
+                || revisions < UNCOMPACTED_NOTICE_REVISIONS
+                || (!never && time.compareTo(UNCOMPACTED_TIME) < 0)) {
+            return Optional.empty();
+        }
+        boolean pressing = revisions >= UNCOMPACTED_WARNING_REVISIONS || usedShare(fullest) >= 0.5;
+        return Optional.of(FindingKind.NO_COMPACTION
+                .finding(pressing ? Severity.WARNING : Severity.NOTICE, "History grows without compaction")
+                .addEvidence(revisions + " revisions are kept; "
+                        + (never ? "none was ever compacted" : "no compaction for at least " + Texts.duration(time)))
+                .addEvidence(quotaUse(fullest)));
+    }
+}

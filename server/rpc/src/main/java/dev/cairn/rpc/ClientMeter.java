@@ -1,0 +1,131 @@
+package dev.cairn.rpc;
+
+import dev.cairn.member.access.Access;
+import dev.cairn.member.diagnosis.ClientTable;
+import io.grpc.Context;
+import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
+import java.util.EnumSet;
+import io.grpc.ForwardingServerCall;
+import io.grpc.ForwardingServerCallListener;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import com.google.protobuf.MessageLite;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import java.util.Set;
+import io.grpc.Status;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+
+import dev.cairn.member.diagnosis.ClientTable.Client;
+import dev.cairn.member.diagnosis.ClientTable.Kind;
+
+/**
+ * Attributes calls to the rows of a {@link ClientTable}. It wraps streams itself; {@link CallMeter}, which wraps and
+ * times the other calls anyway, counts those. Thread-safe.
+ */
+public final class ClientMeter {
+    private static final Metadata.Key<String> USER_AGENT =
+            Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Context.Key<Client> OF_STREAM = Context.key("dev.cairn.client");
+
+    /** The others are refusals of what the client has asked for. etcd's "too many requests" is UNKNOWN. */
+    private static final Set<Status.Code> SERVER_FAULTS = EnumSet.of(
+            Status.Code.UNKNOWN,
+            Status.Code.DEADLINE_EXCEEDED,
+            Status.Code.RESOURCE_EXHAUSTED,
+            Status.Code.INTERNAL,
+            Status.Code.UNAVAILABLE,
+            Status.Code.DATA_LOSS);
+
+    private final ClientTable table;
+    private final Access access;
+
+    public ClientMeter(ClientTable table, Access access) {
+        this.table = table;
+        this.access = access;
+    }
+
+    /** The row of the stream that the current thread is processing; null for a call of the member itself. */
+    static @Nullable Client ofCurrentStream() {
+        return OF_STREAM.get();
+    }
+
+    Client ofUnaryCall(Metadata metadata) {
+        Caller caller = Caller.current();
+        return named(table.of(caller.connection(), caller.credentials().token()), caller, metadata);
+    }
+
+    private Client named(Client client, Caller caller, Metadata metadata) {
+        if (client.lacksUserAgent()) {
+            client.setUserAgent(Objects.requireNonNullElse(metadata.get(USER_AGENT), ""));
+        }
+        if (client.lacksUser()) {
+            client.setUser(access.nameOf(caller.credentials()));
+        }
+        return client;
+    }
+
+    static Kind kindOf(Object request) {
+        if (request instanceof PutRequest || request instanceof DeleteRangeRequest) {
+            return Kind.WRITE;
+        }
+        if (request instanceof TxnRequest txn) {
+            return RequestChecks.isReadOnly(txn) ? Kind.READ : Kind.WRITE;
+        }
+        return request instanceof RangeRequest ? Kind.READ : Kind.OTHER;
+    }
+
+    /** Whether the method's requests are reads or writes. */
+    static boolean accessesKeys(MethodDescriptor<?, ?> method) {
+        return KVGrpc.SERVICE_NAME.equals(method.getServiceName());
+    }
+
+    /** Messages remember their size, and are encoded anyway. */
+    static long bytesOf(@Nullable Object message) {
+        if (message instanceof dev.cairn.watch.EncodedResponse events) {
+            return events.size();
+        }
+        if (message instanceof MessageLite generated) {
+            return generated.getSerializedSize();
+        }
+        return message instanceof EncodedResponse encoded ? encoded.encodedSize() : 0;
+    }
+
+    static boolean isServerFault(Status status) {
+        return SERVER_FAULTS.contains(status.getCode());
+    }
+
+    <Q, R> ServerCall.Listener<Q> startStream(ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
+        Caller caller = Caller.current();
+        Client client = named(table.open(caller.connection(), caller.credentials().token()), caller, metadata);
+        // Every transport cancels the context of a call that ends.
+        Context.current().addListener(ended -> client.closeStream(), Runnable::run);
+        var counted = new ForwardingServerCall.SimpleForwardingServerCall<Q, R>(call) {
+            @Override
+            public void sendMessage(R message) {
+                client.sent(bytesOf(message));
+                super.sendMessage(message);
+            }
+        };
+        ServerCall.Listener<Q> service;
+        Context inner = Context.current().withValue(OF_STREAM, client);
+        Context outer = inner.attach();
+        try {
+            service = next.startCall(counted, metadata);
+        } finally {
+            inner.detach(outer);
+        }
+        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(service) {
+            @Override
+            public void onMessage(Q message) {
+                client.received(kindOf(message), bytesOf(message));
+                super.onMessage(message);
+            }
+        };
+    }
+}
