@@ -9,14 +9,14 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 
 /** Sends plain HTTP requests to servers. Thread-safe. */
-final class Http {
+public final class Http {
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private Http() {}
 
     /** Returns the status code and the body of the response. A failure contains the log of the server. */
-    static String request(ServerProcess server, String method, String url, String body) {
+    public static String request(ServerProcess server, String method, String url, String body) {
         try {
             HttpResponse<String> response = CLIENT.send(
                     HttpRequest.newBuilder(URI.create(url))

@@ -522,6 +522,11 @@ final class Options {
 
     // Console, accounting and audit: options that etcd does not have
 
+    static final Option<Boolean> AUTO_REPAIR = bool(
+            "auto-repair",
+            "false",
+            Section.OPERATIONS,
+            "Have this member replaced by its peers if its data directory is damaged or empty.");
     static final Option<String> CONSOLE = string(
             "console",
             "",

@@ -348,6 +348,10 @@ public final class ServerConfig {
         return toInt(values.get(Options.MAX_LEARNERS));
     }
 
+    public boolean autoRepair() {
+        return values.get(Options.AUTO_REPAIR);
+    }
+
     public int compactionBatchLimit() {
         long limit = values.get(Options.COMPACTION_BATCH_LIMIT);
         return toInt(limit <= 0 ? COMPACTION_BATCH_LIMIT_DEFAULT : limit);

@@ -44,6 +44,7 @@ import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.meter.StorageMeter;
+import dev.cairn.member.repair.Replacements;
 import dev.cairn.member.snapshot.ReceivedStores;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.DutyThread;
@@ -186,7 +187,14 @@ public final class EtcdServer implements AutoCloseable {
                 storageMeter);
         PasswordHasher hasher = new PasswordHasher(random, config.bcryptCost());
         MemberMeter meter = new MemberMeter(metrics, state.identity().memberId(), config);
-        core = new MemberCore(config, state, tokens, hasher, meter, new InProcess(network, directoryIds));
+        try {
+            core = new MemberCore(config, state, tokens, hasher, meter, new InProcess(network, directoryIds));
+        } catch (RuntimeException e) {
+            // The parts load their tables, which may be damaged. A repair in this process needs the files closed.
+            audit.close();
+            closeFiles(boot);
+            throw e;
+        }
         core.published().thenRun(peers.directories()::published);
         logins = new Logins(core, hasher, random, threads);
         administration = new Administration(config, core, peers, metrics, audit, this::stall, threads);
@@ -442,6 +450,11 @@ public final class EtcdServer implements AutoCloseable {
         return services.promotion();
     }
 
+    /** Replaces other members that ask for it. */
+    Replacements replacements() {
+        return core.replacements();
+    }
+
     /** A handler for one connection to a peer URL, for requests to {@code /raft}. */
     public ChannelHandler newRaftHandler() {
         return peers.newHandler();
@@ -566,12 +579,15 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     private static void closeFiles(Bootstrap.Result boot) {
-        boot.state().store().close();
         try {
-            boot.state().wal().close();
-            boot.directory().close();
-        } catch (Exception e) {
-            LOG.atWarn().setMessage("failed to close the log").setCause(e).log();
+            boot.state().store().close();
+        } finally {
+            try {
+                boot.state().wal().close();
+                boot.directory().close();
+            } catch (Exception e) {
+                LOG.atWarn().setMessage("failed to close the log").setCause(e).log();
+            }
         }
     }
 

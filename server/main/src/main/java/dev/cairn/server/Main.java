@@ -1,5 +1,9 @@
 package dev.cairn.server;
 
+import org.jspecify.annotations.Nullable;
+import dev.cairn.peers.PeerRoutes;
+import dev.cairn.member.corruption.Damage;
+import dev.cairn.member.api.Runbook;
 import dev.cairn.cluster.discovery.DiscoveryAdvice;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.DiscoveryUrl;
@@ -18,7 +22,6 @@ import dev.cairn.member.thread.ThreadStacks;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.logging.StartConfigurator;
-import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.systemd.ServiceManager;
 import dev.cairn.transport.net.EventLoops;
 import java.io.IOException;
@@ -157,6 +160,7 @@ public final class Main {
                     .addKeyValue(
                             "error",
                             e instanceof RuntimeException || e instanceof Error ? e.toString() : FileFailures.text(e))
+                    .addKeyValue("runbook", Damage.runbookFor(e).link())
                     .log();
             System.exit(EXIT_FAILURE);
         }
@@ -178,32 +182,15 @@ public final class Main {
         }
     }
 
-    /** Runs until the process is stopped. */
+    /** Runs until the process is stopped. After a repair, the member starts anew in the same process. */
     private static void serve(ServerConfig config, boolean hint, Logger log)
             throws IOException, StartException, InterruptedException {
-        AtomicBoolean stopping = new AtomicBoolean();
         HeapTrimmer trimmer = HeapTrimmer.ofProcess();
-        EventLoops loops = EventLoops.open();
-        MemberHost host =
-                MemberHost.ofProcess(config, loops, (thread, failure) -> fail(log, stopping, thread, failure));
-        ListeningMember member = ListeningMember.start(config, new Metrics(), host);
-        EtcdServer server = member.server();
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(log, stopping, member, loops), "etcd-stop"));
-        member.servePeers();
-        CompletableFuture.anyOf(server.published(), server.removed()).join();
-        if (!server.removed().isDone()) {
-            member.serveClients();
-            ServiceManager.announceReady(log);
-            SERVING.complete(member);
-            ClassCacheMaker.startIfRequested();
-            if (hint) {
-                Logs.flush();
-                System.err.println(StartupHint.of(config));
-            }
+        AutoRepair repair = new AutoRepair(config, PeerRoutes.DIRECT);
+        boolean belongs = true;
+        while (belongs) {
+            belongs = repair.resume() && runUntilRepair(config, repair, trimmer, hint, log);
         }
-        trimHeapUntil(trimmer, server.removed());
-        // Leaves time to respond to the client that requested the removal, and to inform the other members.
-        TimeUnit.NANOSECONDS.sleep(REMOVED_GRACE.toNanos());
         log.atWarn()
                 .setMessage("server error")
                 .addKeyValue("error", "the member has been permanently removed from the cluster")
@@ -212,19 +199,105 @@ public final class Main {
         System.exit(0);
     }
 
+    /** Returns true when a repair has begun and the member is closed, false when it was removed from its cluster. */
+    private static boolean runUntilRepair(
+            ServerConfig config, AutoRepair repair, HeapTrimmer trimmer, boolean hint, Logger log)
+            throws IOException, StartException, InterruptedException {
+        AtomicBoolean stopping = new AtomicBoolean();
+        CompletableFuture<Void> damaged = new CompletableFuture<>();
+        EventLoops loops = EventLoops.open();
+        MemberHost host = MemberHost.ofProcess(config, loops, (thread, failure) -> {
+            if (repair.begin(failure)) {
+                damaged.complete(null);
+            } else {
+                fail(log, stopping, thread, failure);
+            }
+        });
+        ListeningMember member;
+        try {
+            member = ListeningMember.start(config, repair.metrics(), host);
+        } catch (IOException | StartException | RuntimeException e) {
+            if (!repair.begin(e)) {
+                throw e;
+            }
+            closeForRepair(log, null, loops);
+            return true;
+        }
+        EtcdServer server = member.server();
+        repair.started(server.cluster());
+        Thread hook = new Thread(() -> stop(log, stopping, member, loops), "etcd-stop");
+        Runtime.getRuntime().addShutdownHook(hook);
+        member.servePeers();
+        CompletableFuture<?> end = CompletableFuture.anyOf(server.removed(), damaged);
+        CompletableFuture.anyOf(server.published(), end).join();
+        if (!end.isDone()) {
+            repair.maintain();
+            serveClients(config, member, hint, log);
+            runUntil(end, repair::maintain, trimmer::run);
+        } else if (server.removed().isDone() && repair.beginAfterRemoval()) {
+            damaged.complete(null);
+        }
+        if (!damaged.isDone()) {
+            // Leaves time to respond to the client that requested the removal, and to inform the other members.
+            TimeUnit.NANOSECONDS.sleep(REMOVED_GRACE.toNanos());
+            return false;
+        }
+        try {
+            Runtime.getRuntime().removeShutdownHook(hook);
+        } catch (IllegalStateException e) {
+            // A signal was faster. The hook stops the member, and the next start resumes the repair.
+            new CountDownLatch(1).await();
+        }
+        closeForRepair(log, member, loops);
+        return true;
+    }
+
+    private static void serveClients(ServerConfig config, ListeningMember member, boolean hint, Logger log) {
+        member.serveClients();
+        ServiceManager.announceReady(log);
+        if (SERVING.complete(member)) {
+            ClassCacheMaker.startIfRequested();
+            if (hint) {
+                Logs.flush();
+                System.err.println(StartupHint.of(config));
+            }
+        }
+    }
+
+    /** Ends the process if the member cannot be closed. The next start resumes the repair. */
+    private static void closeForRepair(Logger log, @Nullable ListeningMember member, EventLoops loops) {
+        CountDownLatch closed = new CountDownLatch(1);
+        // Not a thread of the member, whose end is awaited.
+        new Thread(() -> haltIfLate(log, closed), "etcd-deadline").start();
+        if (member != null) {
+            member.server().transferLeadership();
+            member.disconnect();
+            try {
+                member.server().close();
+            } catch (RuntimeException e) {
+                // The last flush may meet the damage again. The files are closed nevertheless.
+                log.atWarn().setMessage("repair: failed to flush the damaged store").setCause(e).log();
+            }
+        }
+        loops.close();
+        // Waits longer than the deadline, so that no thread of this member survives into the next start.
+        loops.threads().awaitEnd(STOP_LIMIT.multipliedBy(2));
+        closed.countDown();
+    }
+
     /** Runs on the main thread, which has no other work and may block. */
-    private static void trimHeapUntil(HeapTrimmer trimmer, CompletableFuture<Void> end) throws InterruptedException {
+    private static void runUntil(CompletableFuture<?> end, Runnable... chores) throws InterruptedException {
         CountDownLatch ended = new CountDownLatch(1);
         end.thenRun(ended::countDown);
 
         while (!ended.await(HeapTrimmer.INTERVAL.toNanos(), TimeUnit.NANOSECONDS)) {
-            trimmer.run();
+            List.of(chores).forEach(Runnable::run);
         }
     }
 
     private static void stop(Logger log, AtomicBoolean stopping, ListeningMember member, EventLoops loops) {
         stopping.set(true);
-        loops.threads().newThread("etcd-deadline", () -> haltIfLate(log)).start();
+        loops.threads().newThread("etcd-deadline", () -> haltIfLate(log, new CountDownLatch(1))).start();
         if (!member.server().removed().isDone()) {
             log.atInfo().log("received signal; shutting down");
         }
@@ -239,14 +312,17 @@ public final class Main {
         }
     }
 
-    /** Ends the process if it still runs after the limit. That is safe: the next start recovers as after a crash. */
-    private static void haltIfLate(Logger log) {
+    /** Ends the process unless the stop is done in time. That is safe: the next start recovers as after a crash. */
+    private static void haltIfLate(Logger log, CountDownLatch done) {
         try {
-            TimeUnit.NANOSECONDS.sleep(STOP_LIMIT.toNanos());
+            if (done.await(STOP_LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
+                return;
+            }
             log.atError()
                     .addMarker(Logs.FATAL)
                     .setMessage("failed to stop in time; exiting")
                     .addKeyValue("limit", STOP_LIMIT)
+                    .addKeyValue("runbook", Runbook.MEMBER_DOWN.link())
                     .addKeyValue(
                             "threads",
                             ThreadStacks.of(Thread.getAllStackTraces().keySet()))
@@ -254,7 +330,9 @@ public final class Main {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            Runtime.getRuntime().halt(EXIT_FAILURE);
+            if (done.getCount() > 0) {
+                Runtime.getRuntime().halt(EXIT_FAILURE);
+            }
         }
     }
 
@@ -265,6 +343,7 @@ public final class Main {
                 .setMessage("unrecoverable failure; exiting")
                 .addKeyValue("thread", thread)
                 .addKeyValue("reason", rootOf(failure).toString())
+                .addKeyValue("runbook", Damage.runbookFor(failure).link())
                 .setCause(failure)
                 .log();
         if (!stopping.get()) {

@@ -2,6 +2,7 @@ package dev.cairn.server;
 
 import dev.cairn.cluster.peer.LeaseForwarding;
 import dev.cairn.cluster.peer.PeerHandlers;
+import dev.cairn.cluster.peer.PeerRepairs;
 import dev.cairn.member.api.EtcdVersion;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.member.membership.Cluster;
@@ -26,6 +27,7 @@ final class PeerPortHandlers {
                 new LeaseForwarding(server.lessor(), server.reads(), server.proposals(), server.requestLimit());
         Router router = pages.router(leases, () -> versions(cluster));
         server.reports().addTo(router);
+        PeerRepairs.addTo(router, server.replacements());
         return router;
     }
 

@@ -13,6 +13,7 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ClusterListener;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
+import dev.cairn.member.repair.Replacements;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.PeriodicDuties;
@@ -51,6 +52,7 @@ public final class MemberCore {
     private final AccessControl access;
     private final StateMachine stateMachine;
     private final Housekeeping housekeeping;
+    private final Repairs repairs;
     private final MemberPublisher publisher;
     private final LeaderChangeLog leaderLog;
     private final RaftNode raft;
@@ -84,6 +86,7 @@ public final class MemberCore {
         var neighbours = new StateMachine.Neighbours(replication, leases, access, publisher);
         stateMachine = new StateMachine(config, state, appliedIndex, neighbours, meter, environment);
         housekeeping = new Housekeeping(config, replication, stateMachine, environment);
+        repairs = new Repairs(config, replication, stateMachine, access, meter, environment);
 
         leaderLog = new LeaderChangeLog(replication.memberId());
         // Must be set before the Raft core can send messages to members.
@@ -150,6 +153,10 @@ public final class MemberCore {
         return housekeeping;
     }
 
+    public Replacements replacements() {
+        return repairs.replacements();
+    }
+
     public RaftLoop raftLoop() {
         return raftLoop;
     }
@@ -181,6 +188,7 @@ public final class MemberCore {
                 replication.peers()::activePeers,
                 config.initialElectionTickAdvance() ? config.electionTicks() : 0,
                 now));
+        duties.addAll(repairs.duties(now, published::isDone));
         duties.add(stateMachine.snapshots());
         duties.addAll(housekeeping.duties(now));
         duties.add(PeriodicDuties.onlyEvery(MemberPublisher.RETRY_NANOS, now, publisher::retry));

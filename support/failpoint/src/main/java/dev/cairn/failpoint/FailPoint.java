@@ -111,7 +111,26 @@ public enum FailPoint {
     /** The same, for a request that another member has forwarded. */
     BEFORE_LOOKUP_WHEN_FORWARD_LEASE_TIME_TO_LIVE("beforeLookupWhenForwardLeaseTimeToLive"),
     /** Before a lease is renewed for a request that another member has forwarded. */
-    BEFORE_SERVE_HTTP_LEASE_RENEW("beforeServeHTTPLeaseRenew");
+    BEFORE_SERVE_HTTP_LEASE_RENEW("beforeServeHTTPLeaseRenew"),
+
+    // The steps of a repair, which etcd does not have.
+
+    /** After the member has recorded that it needs a repair, and before it asks a peer. */
+    REPAIR_BEFORE_ASK("repairBeforeAsk"),
+    /** On the peer, after it has removed the old member. */
+    REPAIR_AFTER_REMOVE("repairAfterRemove"),
+    /** On the peer, after it has added the learner, and before it responds. */
+    REPAIR_AFTER_ADD("repairAfterAdd"),
+    /** After the member has received its new ID, and before it records it. */
+    REPAIR_BEFORE_SAVE_ID("repairBeforeSaveID"),
+    /** Before each file or directory is set aside. */
+    REPAIR_BEFORE_SET_ASIDE("repairBeforeSetAside"),
+    /** Before the new store and log are created. */
+    REPAIR_BEFORE_JOIN("repairBeforeJoin"),
+    /** After they are created, and before that is recorded. */
+    REPAIR_AFTER_JOIN("repairAfterJoin"),
+    /** Before the learner proposes its promotion. */
+    REPAIR_BEFORE_PROMOTE("repairBeforePromote");
 
     private static final Map<String, FailPoint> BY_NAME = new TreeMap<>();
 

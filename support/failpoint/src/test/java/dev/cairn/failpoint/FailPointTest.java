@@ -38,7 +38,8 @@ class FailPointTest {
             List<String> names = new String(in.readAllBytes(), UTF_8).lines().toList();
             assertThat(names).hasSize(47);
             assertThat(StreamSupport.stream(FailPoint.inOrder().spliterator(), false)
-                            .map(FailPoint::etcdName))
+                            .map(FailPoint::etcdName)
+                            .filter(name -> !name.startsWith("repair")))
                     .containsExactlyElementsOf(names);
         }
     }

@@ -1,5 +1,9 @@
 package dev.cairn.cluster.bootstrap;
 
+import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.member.repair.RepairFiles;
+import dev.cairn.member.api.DamagedMemberException;
+import dev.cairn.failpoint.FailPoint;
 import dev.cairn.backup.directory.DataDirectory;
 import dev.cairn.backup.recovery.Recovery;
 import dev.cairn.backup.recovery.Storage;
@@ -23,8 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides how the member starts, as in etcd. With a log it restarts, and the cluster flags have no effect. Without a
- * log it founds the cluster that the flags describe, or joins it if it already runs ({@link InitialMembership}). {@link
- * Recovery} creates or recovers the log and the store.
+ * log it founds the cluster that the flags describe, or joins it if it already runs ({@link InitialMembership}). A member
+ * that a repair has replaced joins under the ID in its {@link RepairRecord}. {@link Recovery} creates or recovers the
+ * log and the store.
  */
 public final class Bootstrap {
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
@@ -78,9 +83,15 @@ public final class Bootstrap {
                     medium::replacement,
                     medium.log(segments, meter),
                     meter);
-            result = directory.hasLog()
-                    ? restart(config, directory, recovery)
-                    : begin(config, directory, recovery, services);
+            RepairFiles repairFiles = new RepairFiles(config.memberDir(), config.walDir());
+            RepairRecord repair = repairFiles.load();
+            if (repair.step() == RepairRecord.Step.JOINING) {
+                result = rejoin(directory, recovery, repairFiles, repair);
+            } else if (directory.hasLog()) {
+                result = restart(config, directory, recovery);
+            } else {
+                result = begin(config, directory, recovery, services);
+            }
             long threshold = config.bootstrapDefragThresholdBytes();
             if (threshold > 0) {
                 new Defragmentation(result.state().store()).runAtStart(threshold);
@@ -119,6 +130,31 @@ public final class Bootstrap {
                 : new Result(recovery.create(identity, List.of()), directory, membership.members());
     }
 
+    /** Joins under the ID that a repair has obtained. The cluster flags have no effect. */
+    private static Result rejoin(DataDirectory directory, Recovery recovery, RepairFiles files, RepairRecord repair)
+            throws IOException, StartException {
+        FailPoint.REPAIR_BEFORE_JOIN.hit();
+        if (!directory.hasLog()) {
+            files.deleteNewStore(directory.lmdb());
+        }
+        RecoveredState state = directory.hasLog() ? recovery.restart() : recovery.create(repair.identity(), List.of());
+        try {
+            FailPoint.REPAIR_AFTER_JOIN.hit();
+            // Before the member runs: from then on, a missing log is a loss.
+            files.save(repair.at(RepairRecord.Step.NONE));
+        } catch (IOException e) {
+            state.store().close();
+            Recovery.closeQuietly(state.wal());
+            throw e;
+        }
+        LOG.atInfo()
+                .setMessage("repair: joining the cluster")
+                .addKeyValue("local-member-id", MemberIdentity.hex(repair.identity().memberId()))
+                .addKeyValue("cluster-id", MemberIdentity.hex(repair.identity().clusterId()))
+                .log();
+        return new Result(state, directory, repair.members());
+    }
+
     private static Result restart(ServerConfig config, DataDirectory directory, Recovery recovery)
             throws IOException, StartException {
         if (config.discovery().isPresent() || config.discoveryUrl().isPresent()) {
@@ -131,7 +167,7 @@ public final class Bootstrap {
     }
 
     private static StartException withoutLog(ServerConfig config, DataDirectory directory, String found) {
-        return new StartException("data directory " + config.dataDir() + " contains " + found
+        return new DamagedMemberException("data directory " + config.dataDir() + " contains " + found
                 + " but no write-ahead log (" + directory.wal() + "); restore the log, or use an empty data directory");
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.cluster.bootstrap;
 
+import org.jspecify.annotations.Nullable;
 import dev.cairn.backup.directory.AdvertisedUrls;
 import dev.cairn.backup.directory.PeerUrlComparison;
 import dev.cairn.cluster.discovery.Registry;
@@ -74,7 +75,11 @@ final class InitialMembership {
         }
         List<Member> members = members(named);
         Member self = self(members);
-        if (isBootstrapped(members, self)) {
+        PeerQueries.RemoteCluster running = running(members);
+        if (running != null && config.autoRepair() && hasStartedWithout(running, self)) {
+            throw new EmptiedDirectoryException(running.members());
+        }
+        if (running != null && isStarted(running, self)) {
             throw new StartException("member " + MemberIdentity.hex(self.id()) + " has already been bootstrapped; "
                     + recoveryHint(self));
         }
@@ -137,6 +142,12 @@ final class InitialMembership {
             existing = peers.cluster(urlsOfOthers(members), JOINING_LIMIT, false);
         } catch (IOException e) {
             throw new StartException("cannot fetch cluster info from peer urls: " + e.getMessage(), e);
+        }
+        List<String> ownUrls = self(members).peerUrls();
+        if (config.autoRepair()
+                && existing.members().stream().anyMatch(member -> member.started() && member.hasAnyOf(ownUrls))) {
+            // Before the comparison with the flags, which are out of date if the cluster has grown since.
+            throw new EmptiedDirectoryException(existing.members());
         }
         List<Member> matched = match(members, existing, InitialCluster.hintOfSharedNames(named));
         Member found = self(matched);
@@ -249,13 +260,19 @@ final class InitialMembership {
                 .toList();
     }
 
-    /** Whether the other members already run a cluster in which this member has started. */
-    private boolean isBootstrapped(List<Member> members, Member self) throws InterruptedException {
+    /** The cluster that the other members already run; null if none of them responds. */
+    private PeerQueries.@Nullable RemoteCluster running(List<Member> members) throws InterruptedException {
         try {
-            return isStarted(peers.cluster(urlsOfOthers(members), FOUNDING_LIMIT, true), self);
+            return peers.cluster(urlsOfOthers(members), FOUNDING_LIMIT, true);
         } catch (IOException e) {
-            return false;
+            return null;
         }
+    }
+
+    /** Whether the cluster serves, and does not wait for this founding member: its ID has started or is gone. */
+    private static boolean hasStartedWithout(PeerQueries.RemoteCluster cluster, Member self) {
+        return cluster.members().stream().anyMatch(Member::started)
+                && cluster.members().stream().noneMatch(member -> member.id() == self.id() && !member.started());
     }
 
     /** Whether the cluster knows this member as started, which means that its data directory was lost. */

@@ -132,9 +132,10 @@ public final class ClusterChanges {
             case REMOVE_NODE -> {
                 Cluster.Refusal refusal = cluster.checkRemove(change.nodeId());
                 if (refusal != null) {
+                    cluster.removalRefused(change.nodeId(), change.context());
                     return refusal;
                 }
-                cluster.remove(change.nodeId());
+                cluster.remove(change.nodeId(), change.context());
                 if (change.nodeId() == cluster.identity().memberId()) {
                     listener.removedSelf();
                 }

@@ -36,12 +36,20 @@ public final class Cluster {
      * @param removed the IDs of removed members, which may not be added again
      * @param version the cluster version, such as {@code 3.7.0}; null until the leader has decided it
      * @param downgradeTarget the target version of the current downgrade; null when there is none
+     * @param replaced those of the removed members that a repair has removed, as far as this member knows
      */
     public record View(
             List<Member> members,
             Set<Long> removed,
             @Nullable String version,
-            @Nullable String downgradeTarget) {
+            @Nullable String downgradeTarget,
+            List<Replaced> replaced) {
+        /** A cluster that has had no repair. */
+        public View(
+                List<Member> members, Set<Long> removed, @Nullable String version, @Nullable String downgradeTarget) {
+            this(members, removed, version, downgradeTarget, List.of());
+        }
+
         /** The voting members. */
         public List<Member> voters() {
             return members.stream().filter(m -> !m.learner()).toList();
@@ -97,6 +105,7 @@ public final class Cluster {
     private final Tables tables;
     private final TreeMap<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
     private final TreeSet<Long> removed = new TreeSet<>(Long::compareUnsigned);
+    private final TreeMap<Long, Replaced> replaced = new TreeMap<>(Long::compareUnsigned);
     private @Nullable String version;
     private @Nullable String downgradeTarget;
     private volatile ClusterListener listener = new ClusterListener() {};
@@ -118,6 +127,7 @@ public final class Cluster {
         View before = view;
         members.clear();
         removed.clear();
+        replaced.clear();
         load();
         publish();
         members.keySet().forEach(id -> listener.member(id, true));
@@ -142,8 +152,14 @@ public final class Cluster {
                 throw new UncheckedIOException("table members, key " + key.toStringUtf8(), e);
             }
         });
-        tables.forEach(
-                Table.MEMBERS_REMOVED, (key, value) -> removed.add(Long.parseUnsignedLong(key.toStringUtf8(), 16)));
+        tables.forEach(Table.MEMBERS_REMOVED, (key, value) -> {
+            long id = Long.parseUnsignedLong(key.toStringUtf8(), 16);
+            removed.add(id);
+            Replaced repair = Replaced.decode(value);
+            if (repair != null) {
+                replaced.put(id, repair);
+            }
+        });
         ByteString stored = tables.get(Table.CLUSTER, CLUSTER_VERSION);
         version = stored == null ? null : stored.toStringUtf8();
         ByteString downgrade = tables.get(Table.CLUSTER, DOWNGRADE);
@@ -229,6 +245,11 @@ public final class Cluster {
     }
 
     public void add(Member member) {
+        for (Replaced earlier : view.replaced()) {
+            if (earlier.vacant() && earlier.member().hasAnyOf(member.peerUrls())) {
+                store(earlier.closed());
+            }
+        }
         store(member);
         listener.member(member.id(), true);
         listener.members(view);
@@ -247,12 +268,22 @@ public final class Cluster {
     }
 
     public void remove(long id) {
+        remove(id, ByteString.EMPTY);
+    }
+
+    /** @param context that of the configuration change, which tells whether it is part of a repair */
+    public void remove(long id, ByteString context) {
         Member gone = present(id);
         members.remove(id);
         removed.add(id);
         ByteString key = key(id);
         tables.delete(Table.MEMBERS, key);
-        tables.put(Table.MEMBERS_REMOVED, key, REMOVED);
+        Replaced repair = Replaced.decode(context);
+        if (repair != null && repair.member().id() == id) {
+            store(repair);
+        } else {
+            tables.put(Table.MEMBERS_REMOVED, key, REMOVED);
+        }
         publish();
         listener.member(id, false);
         listener.members(view);
@@ -261,6 +292,15 @@ public final class Cluster {
                 .addKeyValue("removed-remote-peer-urls", gone.peerUrls())
                 .addKeyValue("removed-remote-peer-is-learner", gone.learner())
                 .log();
+    }
+
+    /** A removal was refused. If it is an operator's, and a repair was faster, the member gets no successor. */
+    public void removalRefused(long id, ByteString context) {
+        Replaced earlier = replaced.get(id);
+        if (earlier != null && earlier.vacant() && context.isEmpty()) {
+            store(earlier.closed());
+            publish();
+        }
     }
 
     public void updatePeerUrls(long id, List<String> peerUrls) {
@@ -323,6 +363,11 @@ public final class Cluster {
         publish();
     }
 
+    private void store(Replaced repair) {
+        replaced.put(repair.member().id(), repair);
+        tables.put(Table.MEMBERS_REMOVED, key(repair.member().id()), repair.encode());
+    }
+
     private Member present(long id) {
         Member member = members.get(id);
         if (member == null) {
@@ -332,13 +377,11 @@ public final class Cluster {
     }
 
     private void publish() {
-        view = new View(List.copyOf(members.values()), Set.copyOf(removed), version, downgradeTarget);
+        view = new View(List.copyOf(members.values()), Set.copyOf(removed), version, downgradeTarget, List.copyOf(replaced.values()));
     }
 
     private static boolean urlsTaken(View view, Collection<String> urls, long exceptId) {
-        return view.members().stream()
-                .filter(m -> m.id() != exceptId)
-                .anyMatch(m -> m.peerUrls().stream().anyMatch(urls::contains));
+        return view.members().stream().anyMatch(m -> m.id() != exceptId && m.hasAnyOf(urls));
     }
 
     private static ByteString key(long id) {

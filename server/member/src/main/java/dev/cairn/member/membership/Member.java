@@ -1,5 +1,6 @@
 package dev.cairn.member.membership;
 
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -30,6 +31,11 @@ public record Member(long id, List<String> peerUrls, boolean learner, String nam
     /** This member as a voter. */
     public Member promoted() {
         return new Member(id, peerUrls, false, name, clientUrls);
+    }
+
+    /** Whether one of these is a peer URL of the member. No two members have one in common. */
+    public boolean hasAnyOf(Collection<String> urls) {
+        return peerUrls.stream().anyMatch(urls::contains);
     }
 
     /** Whether the member has ever served. It publishes its name when it starts. */

@@ -16,6 +16,7 @@ import dev.cairn.member.version.ServerVersion;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.telemetry.metrics.RepairMetrics;
 import dev.cairn.telemetry.metrics.ServerMetrics;
 import dev.cairn.watch.WatchHub;
 import java.util.function.LongSupplier;
@@ -41,6 +42,10 @@ public final class MemberMeter
     /** For the parts that count by themselves. */
     public ServerMetrics server() {
         return metrics.server;
+    }
+
+    public RepairMetrics repair() {
+        return metrics.repair;
     }
 
     /** Connects the gauges of the server with their sources. */

@@ -18,6 +18,7 @@ public final class Metrics {
     public final DiskMetrics disk;
     public final NetworkMetrics network;
     public final CairnMetrics cairn;
+    public final RepairMetrics repair;
     public final ProxyMetrics proxy;
     public final PrefixMetrics prefixes;
 
@@ -45,6 +46,7 @@ public final class Metrics {
         disk = new DiskMetrics(registry);
         network = new NetworkMetrics(registry);
         cairn = new CairnMetrics(registry);
+        repair = new RepairMetrics(registry);
         proxy = new ProxyMetrics(registry);
         prefixes = new PrefixMetrics(registry);
 

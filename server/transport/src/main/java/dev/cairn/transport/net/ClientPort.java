@@ -136,18 +136,29 @@ public final class ClientPort {
                         ConnectionLimit.Use.CLIENTS,
                         new LazyHandler(() -> content.get().http()));
             }
-            for (EtcdUrl url : config.listenMetricsUrls()) {
-                port.bindHttp(
-                        port.metrics,
-                        port.metricsGate,
-                        url,
-                        ConnectionLimit.Use.OPERATION,
-                        new LazyHandler(() -> content.get().metrics()));
-            }
+            port.bindMetrics(new LazyHandler(() -> content.get().metrics()));
             return port;
         } catch (IOException e) {
             port.stop(Duration.ZERO);
             throw e;
+        }
+    }
+
+    /** Like {@link #bind}, but only the metrics URLs. */
+    public static ClientPort bindMetrics(ServerConfig config, EventLoops loops, HttpHandler pages) throws IOException {
+        ClientPort port = new ClientPort(config, loops, FIRST_BYTES_LIMIT, ClientTls.of(config));
+        try {
+            port.bindMetrics(pages);
+            return port;
+        } catch (IOException e) {
+            port.stop(Duration.ZERO);
+            throw e;
+        }
+    }
+
+    private void bindMetrics(HttpHandler pages) throws IOException {
+        for (EtcdUrl url : config.listenMetricsUrls()) {
+            bindHttp(metrics, metricsGate, url, ConnectionLimit.Use.OPERATION, pages);
         }
     }
 

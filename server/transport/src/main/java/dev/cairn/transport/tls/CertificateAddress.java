@@ -78,6 +78,11 @@ public final class CertificateAddress {
                 .anyMatch(host -> host.startsWith("*.") ? name.endsWith(host.substring(1)) : name.equals(host));
     }
 
+    /** Whether the certificate was issued for this host name or address. Needs no name lookup. */
+    public static boolean isValidFor(X509Certificate certificate, String host) {
+        return HostNames.match(certificate, host);
+    }
+
     /** The IP addresses among the subject alternative names. */
     public static List<String> addresses(X509Certificate certificate) {
         return alternatives(certificate, IP);

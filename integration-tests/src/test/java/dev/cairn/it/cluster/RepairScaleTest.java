@@ -1,0 +1,103 @@
+package dev.cairn.it.cluster;
+
+import static dev.cairn.it.cluster.Group.ours;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: a member with 1 GB votes again within a minute, and clients of the others see no error. Method: a follower is
+ * emptied while a client of each other member writes and reads without retries. Values are random, so that compression
+ * does not help. {@code -Dcairn.repair.megabytes} sets another size.
+ */
+@Tag("cluster")
+@Tag("long")
+@Tag("scale")
+@Timeout(1200)
+class RepairScaleTest {
+    private static final int MEGABYTES = Integer.getInteger("cairn.repair.megabytes", 1000);
+    private static final int VALUE_BYTES = 50_000;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void shouldVoteAgainWithinAMinuteUnnoticed() {
+        // With a short log, the learner receives the store, as it does in a cluster that has run for some time.
+        List<String> flags = List.of(Repairs.FLAG, "--snapshot-count=1000", "--snapshot-catchup-entries=500");
+        try (Group group = Group.found(directory, flags, ours(), ours(), ours())) {
+            group.makeLeader(0);
+            Random random = new Random(1);
+            byte[] value = new byte[VALUE_BYTES];
+            for (long i = 0; i < MEGABYTES * 1_000_000L / VALUE_BYTES; i++) {
+                random.nextBytes(value);
+                group.client(0).put("big" + i, ByteString.copyFrom(value));
+            }
+            Repairs.fill(group);
+            group.makeLeader(0);
+            AtomicBoolean done = new AtomicBoolean();
+            List<CompletableFuture<Long>> clients = Stream.of(0, 1)
+                    .map(group::member)
+                    .map(member -> CompletableFuture.supplyAsync(
+                            () -> writeAndRead(member, done), task -> new Thread(task).start()))
+                    .toList();
+
+            ServerProcess member = group.member(2);
+            Duration took;
+            try {
+                member.kill();
+                long begunNanos = System.nanoTime();
+                member.withoutData().start();
+                Repairs.awaitVoter(member);
+                took = Duration.ofNanos(System.nanoTime() - begunNanos);
+            } finally {
+                done.set(true);
+            }
+
+            System.out.println("repair of " + MEGABYTES + " MB took " + took.toMillis() + " ms");
+            clients.forEach(client -> assertThat(client.join()).isPositive());
+            assertThat(took).isLessThan(Duration.ofMinutes(1));
+            Repairs.assertWhole(group);
+        }
+    }
+
+    /** Returns the number of rounds; throws the first error. */
+    private static long writeAndRead(ServerProcess member, AtomicBoolean done) {
+        ManagedChannel channel =
+                NettyChannelBuilder.forTarget(member.target()).usePlaintext().build();
+        try {
+            ByteString key = ByteString.copyFromUtf8(member.target());
+            long rounds = 0;
+            while (!done.get()) {
+                KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofSeconds(10));
+                ByteString value = ByteString.copyFromUtf8(Long.toString(++rounds));
+                var ignored = kv.put(
+                        PutRequest.newBuilder().setKey(key).setValue(value).build());
+                assertThat(kv.range(RangeRequest.newBuilder().setKey(key).build())
+                                .getKvs(0)
+                                .getValue())
+                        .isEqualTo(value);
+            }
+            return rounds;
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,141 @@
+package dev.cairn.it.cluster;
+
+import static dev.cairn.it.cluster.Group.LIMIT;
+import static dev.cairn.it.cluster.Group.ours;
+import static dev.cairn.it.cluster.Group.real;
+import static dev.cairn.it.cluster.Repairs.FLAG;
+import static dev.cairn.it.cluster.Repairs.VALUE;
+import static dev.cairn.it.cluster.Repairs.assertWhole;
+import static dev.cairn.it.cluster.Repairs.awaitLine;
+import static dev.cairn.it.cluster.Repairs.awaitVoter;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.it.process.Http;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.Ports;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: with {@code --auto-repair} a damaged or emptied member votes again without an operator, and is left alone where
+ * that would be wrong. Method: real processes, whose files the test damages. {@link RepairFaultsTest} has the slow cases.
+ */
+@Tag("cluster")
+@Timeout(300)
+class RepairTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void shouldRepairARunningLeaderAndAnEmptiedMemberInTheirProcesses() {
+        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+            Repairs.fill(group);
+            for (int i = 0; i < group.size(); i++) {
+                assertThat(group.member(i).log()).as("a new cluster").doesNotContain("repair: ");
+            }
+
+            group.makeLeader(1);
+            ServerProcess leader = group.member(1);
+            String oldId = group.id(1);
+            leader.await("a read of the damage", LIMIT, () -> {
+                if (Repairs.damage(leader, "lmdb")) {
+                    group.ctl(1, "get", "marked", "--consistency=s", "--command-timeout=2s");
+                }
+                return leader.log().contains("repair: begun");
+            });
+            awaitVoter(leader);
+            assertThat(group.id(1)).isNotEqualTo(oldId);
+            assertThat(leader.dataDirectory().resolve("member/set-aside/lmdb/data.mdb"))
+                    .isNotEmptyFile();
+            assertThat(leader.page("/metrics"))
+                    .contains(
+                            "cairn_repair_steps_total{step=\"begun\"} 1",
+                            "cairn_repair_steps_total{step=\"set_aside\"} 1",
+                            "cairn_repair_steps_total{step=\"joined\"} 1",
+                            "cairn_repair_steps_total{step=\"promoted\"} 1");
+
+            group.member(2).kill();
+            group.member(2).withoutData().start();
+            awaitVoter(group.member(2));
+            assertWhole(group);
+        }
+    }
+
+    @Test
+    void shouldRepairBesideAnEtcdLeaderWithUsersCertificatesAndAnAlarm() throws IOException {
+        try (Group group = Group.found(directory, PeerTls.FILES, List.of(), real(), ours(), ours())) {
+            Repairs.fill(group);
+            group.makeLeader(0);
+            String alarm = "{\"action\":\"ACTIVATE\",\"alarm\":\"CORRUPT\",\"memberID\":\""
+                    + Long.toUnsignedString(Long.parseUnsignedLong(group.id(2), 16)) + "\"}";
+            group.ctl(0, "user", "add", "root:secret").success();
+            group.ctl(0, "user", "grant-role", "root", "root").success();
+            assertThat(Http.request(group.member(1), "POST", group.member(1).clientUrl() + "/v3/maintenance/alarm", alarm))
+                    .startsWith("200");
+            group.ctl(0, "auth", "enable").success();
+
+            Repairs.damageLog(group.member(2));
+            group.member(2).withFlags(group.flags(2, "new", FLAG)).start();
+            awaitVoter(group.member(2));
+
+            String root = "--user=root:secret";
+            assertThat(group.ctlUntilDone(0, root, "alarm", "list")).isEmpty();
+            assertThat(group.ctlUntilDone(2, root, "get", "marked")).contains(VALUE);
+            group.ctlUntilDone(0, root, "auth", "disable");
+            assertWhole(group);
+        }
+    }
+
+    @Test
+    void shouldKeepItsFilesWithoutAQuorumAndStayOutAfterItsRemoval() throws IOException {
+        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+            Repairs.fill(group);
+            String id = group.id(2);
+            ServerProcess damaged = group.member(2);
+            Repairs.damageLog(damaged);
+            group.member(1).kill();
+
+            String pages = "http://127.0.0.1:" + Ports.next();
+            damaged.withFlags(group.flags(2, "new", FLAG, "--listen-metrics-urls=" + pages));
+            CompletableFuture<String> end = CompletableFuture.supplyAsync(() -> damaged.tryStart(LIMIT));
+            awaitLine(damaged, "quorum without this member");
+            assertThat(Http.request(damaged, "GET", pages + "/livez", "")).startsWith("200");
+            assertThat(Http.request(damaged, "GET", pages + "/readyz", ""))
+                    .startsWith("503")
+                    .contains("quorum without this member");
+            assertThat(Http.request(damaged, "GET", pages + "/metrics", "")).contains("cairn_repair_active 1");
+            damaged.kill();
+            end.join();
+
+            group.start(1);
+            group.changeUntilDone("member", "remove", id);
+            assertThat(damaged.tryStart(LIMIT)).endsWith("exit code 0");
+            assertThat(damaged.logTail()).contains("permanently removed");
+            assertThat(damaged.dataDirectory().resolve("member/wal")).isNotEmptyDirectory();
+            assertThat(damaged.dataDirectory().resolve("member/set-aside")).doesNotExist();
+
+            assertThat(damaged.withoutData().tryStart(LIMIT)).endsWith("exit code 0");
+            assertThat(Repairs.members(group, 0)).hasSize(2);
+        }
+    }
+
+    @Test
+    void shouldLeaveTheOnlyMemberAlone() throws IOException {
+        try (Group group = Group.found(directory, List.of(FLAG), ours())) {
+            ServerProcess member = group.member(0);
+            group.client(0).put("marked", VALUE, 0);
+            group.client(0).put("later", "v".repeat(5000), 0);
+            Repairs.damageLog(member);
+
+            assertThat(member.tryStart(LIMIT)).endsWith("exit code 1");
+            assertThat(member.logTail()).contains("repair: impossible", "docs/operations.md#damaged-member");
+            assertThat(member.dataDirectory().resolve("member/set-aside")).doesNotExist();
+        }
+    }
+}

@@ -1,0 +1,22 @@
+package dev.cairn.cluster.bootstrap;
+
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Member;
+import java.util.List;
+
+/** With {@code --auto-repair}: the member has no data, and its cluster does not expect a new member at its URLs. */
+public final class EmptiedDirectoryException extends StartException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient List<Member> members;
+
+    EmptiedDirectoryException(List<Member> members) {
+        super("the data directory is empty, but the cluster already runs");
+        this.members = members;
+    }
+
+    /** The members of the cluster, as one of them has reported them. */
+    public List<Member> members() {
+        return members;
+    }
+}

@@ -1,0 +1,54 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The IDs of the members that repairs add. Stateless.
+ *
+ * <p>The n-th repair of a voter in a cluster always gets the same ID, and a peer proposes it only after the learner of
+ * the repair before has been promoted or removed. Two peers that begin a repair at once therefore propose the same ID,
+ * and every member, also etcd, refuses the second proposal when it applies it. So at most one such learner exists.
+ */
+public final class RepairIds {
+    private RepairIds() {}
+
+    /** Whether this member is a learner that a repair has added in place of a voter. */
+    public static boolean awaitsPromotion(Cluster cluster, long memberId) {
+        Member learner = awaitingPromotion(cluster.identity().clusterId(), cluster.view());
+        return learner != null && learner.id() == memberId;
+    }
+
+    /** The learner that a repair has added in place of a voter; null if there is none. */
+    public static @Nullable Member awaitingPromotion(long clusterId, Cluster.View view) {
+        int repairs = repairs(clusterId, view);
+        Member last = repairs == 0 ? null : view.member(id(clusterId, repairs - 1));
+        return last != null && last.learner() ? last : null;
+    }
+
+    /** The ID of the next learner that replaces a voter. */
+    static long forVoter(long clusterId, Cluster.View view) {
+        return id(clusterId, repairs(clusterId, view));
+    }
+
+    /** The ID of the successor of a member that stays a learner. */
+    static long forLearner(long predecessorId) {
+        return MemberIdentity.memberId(List.of(), "successor of " + MemberIdentity.hex(predecessorId));
+    }
+
+    private static int repairs(long clusterId, Cluster.View view) {
+        for (int count = 0; ; count++) {
+            long id = id(clusterId, count);
+            if (view.member(id) == null && !view.removed().contains(id)) {
+                return count;
+            }
+        }
+    }
+
+    private static long id(long clusterId, int repair) {
+        return MemberIdentity.memberId(List.of(), "repair " + repair + " of " + MemberIdentity.hex(clusterId));
+    }
+}

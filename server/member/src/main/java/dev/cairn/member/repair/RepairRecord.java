@@ -1,0 +1,38 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import java.util.List;
+
+/**
+ * What a member keeps outside its log and store, so that it can ask for a repair without them, and resume one after a
+ * crash. Immutable.
+ *
+ * @param reason why the latest repair has begun
+ * @param identity the member's IDs, from SETTING_ASIDE on the new ones; both are 0 if they are not known
+ * @param members this member and the others; empty if they are not known
+ */
+public record RepairRecord(Step step, String reason, MemberIdentity identity, List<Member> members) {
+    /** The record of a directory that has none. */
+    public static final RepairRecord NONE = new RepairRecord(Step.NONE, "", new MemberIdentity(0, 0), List.of());
+
+    /** The steps of a repair, in order; after the last comes NONE again. */
+    public enum Step {
+        /** The member starts with the files that it has. */
+        NONE,
+        /** The files are in place, but the member must not start with them. */
+        ASKING,
+        /** The cluster has a new ID for the member. Some of the old files may still be in place. */
+        SETTING_ASIDE,
+        /** The old files are set aside. Those in their place belong to the new ID, which has not run yet. */
+        JOINING
+    }
+
+    public RepairRecord {
+        members = List.copyOf(members);
+    }
+
+    public RepairRecord at(Step next) {
+        return new RepairRecord(next, reason, identity, members);
+    }
+}

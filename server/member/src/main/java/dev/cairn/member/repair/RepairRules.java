@@ -1,0 +1,121 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.gotext.GoDuration;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.PeerActivity;
+import dev.cairn.member.membership.Replaced;
+import dev.cairn.member.thread.NanoClock;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a member may be replaced now. The rules hold whatever {@code --strict-reconfig-check} says. Immutable
+ * and thread-safe.
+ */
+public final class RepairRules {
+    /** How long a voter must have been connected to count as healthy, as in the strict check. */
+    private static final Duration HEALTHY = Duration.ofSeconds(5);
+
+    /** How long a removed member keeps its turn. After that it may be gone for good, and must not hold up others. */
+    private static final Duration TURN = Duration.ofSeconds(30);
+
+    /** The pause after a member's first repair within the window, its second, and so on. After the next comes none. */
+    private static final List<Duration> PAUSES =
+            List.of(Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofSeconds(90), Duration.ofSeconds(270));
+
+    private static final Duration WINDOW = Duration.ofHours(24);
+
+    private final MemberIdentity local;
+    private final PeerActivity peers;
+    private final int learnersMax;
+    private final NanoClock clock;
+    private final LongSupplier wallClockMillis;
+
+    public RepairRules(
+            MemberIdentity local, PeerActivity peers, int learnersMax, NanoClock clock, LongSupplier wallClockMillis) {
+        this.local = local;
+        this.peers = peers;
+        this.learnersMax = learnersMax;
+        this.clock = clock;
+        this.wallClockMillis = wallClockMillis;
+    }
+
+    long nowMillis() {
+        return wallClockMillis.getAsLong();
+    }
+
+    /** Why the member may not be removed now; null if it may. It is never removed unless a successor could follow. */
+    @Nullable
+    String againstRemoval(Cluster.View view, Member old) {
+        if (peers.isActive(old.id())) {
+            return "member " + label(old) + " is still connected";
+        }
+        for (Replaced other : view.replaced()) {
+            if (other.vacant() && age(other).compareTo(TURN) < 0) {
+                return "member " + label(other.member()) + " is being repaired";
+            }
+        }
+        String reason = againstSuccessor(view, old);
+        return reason != null ? reason : againstRepeat(view, old);
+    }
+
+    /** Why no successor of this member, which may be removed already, may be added now; null if one may. */
+    @Nullable
+    String againstSuccessor(Cluster.View view, Member old) {
+        long sinceNanos = clock.nanos() - HEALTHY.toNanos();
+        List<Member> voters = view.voters();
+        long healthy = voters.stream()
+                .filter(voter -> voter.id() != old.id())
+                .filter(voter -> voter.id() == local.memberId() || peers.isActiveSince(voter.id(), sinceNanos))
+                .count();
+        int quorum = voters.size() / 2 + 1;
+        if (healthy < quorum) {
+            return "no healthy quorum without this member: " + healthy + " of " + voters.size()
+                    + " voters have been connected for " + GoDuration.format(HEALTHY) + ", and " + quorum
+                    + " are needed";
+        }
+        Member repairing = RepairIds.awaitingPromotion(local.clusterId(), view);
+        if (repairing != null && repairing.id() != old.id()) {
+            return "member " + label(repairing) + " is being repaired";
+        }
+        long learners = view.members().stream()
+                .filter(member -> member.learner() && member.id() != old.id())
+                .count();
+        return learners < learnersMax
+                ? null
+                : "no room for a learner: the cluster has " + learners + ", and --max-learners is " + learnersMax;
+    }
+
+    private @Nullable String againstRepeat(Cluster.View view, Member old) {
+        List<Duration> ages = view.replaced().stream()
+                .filter(earlier -> earlier.member().hasAnyOf(old.peerUrls()))
+                .map(this::age)
+                .filter(age -> age.compareTo(WINDOW) < 0)
+                .sorted()
+                .toList();
+        if (ages.size() > PAUSES.size()) {
+            return "this member has been repaired " + ages.size() + " times within " + WINDOW.toHours()
+                    + " hours; check its disk and memory, and replace it by hand";
+        }
+        if (ages.isEmpty()) {
+            return null;
+        }
+        Duration pause = PAUSES.get(ages.size() - 1);
+        return ages.get(0).compareTo(pause) < 0
+                ? "pausing for " + GoDuration.format(pause) + " after the last repair of this member"
+                : null;
+    }
+
+    /** The time is that of another machine. One that lies in the future must not block for ever. */
+    private Duration age(Replaced repair) {
+        return Duration.ofMillis(nowMillis() - repair.atMillis()).abs();
+    }
+
+    static String label(Member member) {
+        return MemberIdentity.hex(member.id()) + " (" + String.join(",", member.peerUrls()) + ")";
+    }
+}

@@ -1,0 +1,33 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import java.util.List;
+
+/**
+ * A peer's answer to a {@link ReplaceRequest}. Immutable.
+ *
+ * @param reason for WAIT and REMOVED: a text for the operator
+ * @param identity for IDENTIFIED and JOIN: the IDs of the member that has asked
+ * @param members for IDENTIFIED and JOIN: that member and all others
+ */
+public record ReplaceAnswer(Kind kind, String reason, MemberIdentity identity, List<Member> members) {
+    public enum Kind {
+        /** The cluster knows the member by this ID. It must record the ID and ask again with it. */
+        IDENTIFIED,
+        /** The old ID is removed, and this one waits for an empty data directory. */
+        JOIN,
+        /** Not now. */
+        WAIT,
+        /** The member does not belong to the cluster, and no repair has removed it as far as this peer knows. */
+        REMOVED
+    }
+
+    public ReplaceAnswer {
+        members = List.copyOf(members);
+    }
+
+    static ReplaceAnswer of(Kind kind, String reason) {
+        return new ReplaceAnswer(kind, reason, RepairRecord.NONE.identity(), List.of());
+    }
+}

@@ -1,0 +1,246 @@
+package dev.cairn.member.repair;
+
+import static dev.cairn.member.repair.FakeCluster.urls;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.ReplaceAnswer.Kind;
+import dev.cairn.telemetry.metrics.Metrics;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+
+class ReplacementsTest {
+    private FakeCluster fake = new FakeCluster(3);
+
+    private static ReplaceRequest request(long member, long id) {
+        return new ReplaceRequest(new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false);
+    }
+
+    private ReplaceAnswer ask(ReplaceRequest request, Predicate<Member> mayAsk) {
+        List<ReplaceAnswer> answers = new ArrayList<>();
+        fake.newPeer().serve(request, mayAsk, answers::add);
+        fake.applyAll();
+        assertThat(answers).hasSize(1);
+        return answers.get(0);
+    }
+
+    private ReplaceAnswer ask(long member, long id) {
+        fake.connected.remove(id);
+        return ask(request(member, id), any -> true);
+    }
+
+    private void assertWaits(ReplaceAnswer answer, String reason, long stillMember) {
+        assertThat(answer.kind()).isEqualTo(Kind.WAIT);
+        assertThat(answer.reason()).contains(reason);
+        assertThat(fake.cluster.view().member(stillMember)).isNotNull();
+    }
+
+    /** Repairs the member to the end; returns its new ID. */
+    private long repair(long member, long id) {
+        ReplaceAnswer answer = ask(member, id);
+        assertThat(answer.kind()).as(answer.reason()).isEqualTo(Kind.JOIN);
+        long successor = answer.identity().memberId();
+        fake.cluster.updateAttributes(successor, "m" + member, List.of());
+        fake.cluster.promote(successor);
+        fake.connected.add(successor);
+        return successor;
+    }
+
+    /** Lets a peer remove member 3 and crash. */
+    private void removeOnly() {
+        fake.connected.remove(3L);
+        fake.newPeer().serve(request(3, 3), any -> true, answer -> {});
+        fake.proposed.remove().run();
+        fake.proposed.clear();
+        assertThat(fake.cluster.view().members()).hasSize(2);
+    }
+
+    @Test
+    void shouldReplaceAVoterOnceHoweverOftenItAsks() {
+        ReplaceAnswer answer = ask(3, 3);
+        long successor = answer.identity().memberId();
+
+        assertThat(answer.kind()).isEqualTo(Kind.JOIN);
+        assertThat(fake.cluster.view().member(successor)).isEqualTo(new Member(successor, urls(3), true, "", List.of()));
+        assertThat(RepairIds.awaitsPromotion(fake.cluster, successor)).isTrue();
+        assertThat(ask(3, 3)).isEqualTo(answer);
+        assertThat(fake.cluster.view().removed()).containsExactly(3L);
+    }
+
+    @Test
+    void shouldOnlyIdentifyAMemberThatDoesNotNameItsCurrentId() {
+        assertThat(ask(3, 0).identity()).isEqualTo(new MemberIdentity(FakeCluster.ID, 3));
+        long successor = repair(3, 3);
+        fake.connected.remove(successor);
+
+        ReplaceAnswer late = ask(3, 3);
+
+        assertThat(late.kind()).isEqualTo(Kind.IDENTIFIED);
+        assertThat(late.identity().memberId()).isEqualTo(successor);
+        assertThat(fake.cluster.view().removed()).containsExactly(3L);
+    }
+
+    @Test
+    void shouldContinueAfterAPeerHasCrashedBetweenRemovalAndAddition() {
+        removeOnly();
+
+        assertThat(new Cluster(fake.cluster.identity(), fake.tables).view()).isEqualTo(fake.cluster.view());
+        assertThat(ask(3, 0).identity().memberId()).isEqualTo(3);
+        assertThat(ask(3, 3).kind()).isEqualTo(Kind.JOIN);
+    }
+
+    @Test
+    void shouldNeedAHealthyQuorumWithoutTheMember() {
+        fake.quorum = false;
+        assertWaits(ask(3, 3), "no quorum", 3);
+        fake.quorum = true;
+        fake.connected.remove(2L);
+        assertWaits(ask(3, 3), "1 of 3 voters", 3);
+
+        fake = new FakeCluster(2);
+        assertWaits(ask(2, 2), "2 are needed", 2);
+    }
+
+    @Test
+    void shouldServeOnlyTheMemberItself() {
+        assertWaits(ask(request(3, 3), any -> true), "still connected", 3);
+        fake.connected.remove(3L);
+        assertWaits(ask(request(3, 3), member -> member.id() == 2), "certificate", 3);
+        assertWaits(ask(2, 3), "has the name m3", 3);
+        assertWaits(ask(1, 1), "the peer that was asked", 1);
+        assertWaits(
+                ask(new ReplaceRequest(new MemberIdentity(5, 3), "m3", urls(3), false), any -> true),
+                "belongs to cluster 5",
+                3);
+    }
+
+    @Test
+    void shouldNotBringBackWhatAnOperatorHasRemoved() {
+        fake.cluster.remove(3);
+        assertThat(ask(3, 3).kind()).isEqualTo(Kind.REMOVED);
+        assertThat(ask(3, 0).kind()).isEqualTo(Kind.REMOVED);
+        fake.cluster.add(new Member(9, urls(3), false, "m3", List.of()));
+        assertThat(ask(3, 3).kind()).as("another machine at its URL").isEqualTo(Kind.REMOVED);
+
+        fake = new FakeCluster(3);
+        fake.cluster.remove(ask(3, 3).identity().memberId());
+        assertThat(ask(3, 3).kind()).as("its learner").isEqualTo(Kind.REMOVED);
+
+        fake = new FakeCluster(3);
+        removeOnly();
+        fake.cluster.removalRefused(3, ByteString.EMPTY);
+        assertThat(ask(3, 3).kind()).as("just after the repair's removal").isEqualTo(Kind.REMOVED);
+    }
+
+    @Test
+    void shouldHandOutTheMemberThatAnOperatorHasAdded() {
+        fake.cluster.remove(3);
+        fake.cluster.add(new Member(9, urls(3), false, "", List.of()));
+
+        ReplaceAnswer answer = ask(3, 3);
+
+        assertThat(answer.kind()).isEqualTo(Kind.JOIN);
+        assertThat(answer.identity().memberId()).isEqualTo(9);
+    }
+
+    @Test
+    void shouldAddOneLearnerWhenTwoMembersAskTwoPeersAtOnce() {
+        fake = new FakeCluster(5);
+        fake.learnersMax = 3;
+        fake.connected.removeAll(List.of(4L, 5L));
+        List<ReplaceAnswer> answers = new ArrayList<>();
+
+        fake.newPeer().serve(request(4, 4), any -> true, answers::add);
+        fake.newPeer().serve(request(5, 5), any -> true, answers::add);
+        fake.applyAll();
+
+        assertThat(answers).extracting(ReplaceAnswer::kind).containsExactly(Kind.JOIN, Kind.WAIT);
+        assertThat(ask(5, 5).reason()).contains("is being repaired");
+        assertThat(fake.cluster.view().members()).filteredOn(Member::learner).hasSize(1);
+        repair(4, 4);
+        repair(5, 5);
+        assertThat(fake.cluster.view().voters()).hasSize(5);
+    }
+
+    @Test
+    void shouldNotRemoveASecondMemberDuringARepair() {
+        fake = new FakeCluster(5);
+        fake.learnersMax = 3;
+        ask(4, 4);
+
+        assertWaits(ask(5, 5), "is being repaired", 5);
+    }
+
+    @Test
+    void shouldRemoveNobodyWithoutRoomForALearnerButReplaceALearnerByALearner() {
+        fake.cluster.add(new Member(4, urls(4), true, "m4", List.of()));
+        assertWaits(ask(3, 3), "--max-learners is 1", 3);
+        fake.connected.add(3L);
+
+        ReplaceAnswer answer = ask(4, 4);
+
+        assertThat(answer.kind()).isEqualTo(Kind.JOIN);
+        assertThat(RepairIds.awaitsPromotion(fake.cluster, answer.identity().memberId()))
+                .isFalse();
+    }
+
+    @Test
+    void shouldStillPromoteTheSuccessorOfALearnerThatFailedDuringItsRepair() {
+        long learner = ask(3, 3).identity().memberId();
+        fake.nowMillis += 10_000;
+
+        long successor = ask(3, learner).identity().memberId();
+
+        assertThat(successor).isNotEqualTo(learner);
+        assertThat(RepairIds.awaitsPromotion(fake.cluster, successor)).isTrue();
+    }
+
+    @Test
+    void shouldPauseBetweenRepairsAndStopAfterFiveInADay() {
+        long id = repair(3, 3);
+        for (long seconds : List.of(10L, 30L, 90L, 270L)) {
+            fake.nowMillis += seconds * 1000 - 1;
+            assertWaits(ask(3, id), "pausing", id);
+            fake.nowMillis++;
+            id = repair(3, id);
+        }
+        fake.nowMillis += Duration.ofHours(23).toMillis();
+        assertWaits(ask(3, id), "5 times", id);
+
+        fake.nowMillis += Duration.ofHours(1).toMillis();
+        repair(3, id);
+    }
+
+    @Test
+    void shouldPromoteOnlyALearnerOfARepairThatHasCaughtUp() {
+        long learner = ask(3, 3).identity().memberId();
+        AtomicLong nanos = new AtomicLong();
+        AtomicLong lagNanos = new AtomicLong(Duration.ofSeconds(2).toNanos());
+        SelfPromotion promotion = new SelfPromotion(
+                new Cluster(new MemberIdentity(FakeCluster.ID, learner), fake.tables),
+                fake,
+                read -> {
+                    nanos.addAndGet(lagNanos.get());
+                    fake.read(read);
+                },
+                nanos::get,
+                1000,
+                new Metrics().repair);
+
+        promotion.check(true);
+        lagNanos.set(0);
+        promotion.check(false);
+        assertThat(fake.proposed).isEmpty();
+
+        promotion.check(true);
+        fake.applyAll();
+        assertThat(fake.cluster.view().voters()).hasSize(3);
+    }
+}
