@@ -184,9 +184,16 @@ final class RaftMachine {
     /** Advances the election timer by one tick, and campaigns when it expires. */
     void tickElection() {
         electionElapsedTicks++;
-        if (isPromotable() && electionElapsedTicks >= randomizedElectionTimeoutTicks) {
+        if (electionElapsedTicks < randomizedElectionTimeoutTicks) {
+            return;
+        }
+        if (isPromotable()) {
             electionElapsedTicks = 0;
             campaign();
+        } else if (!configuration.isVoter(id())) {
+            // A learner never campaigns. Unlike etcd's, it still notices that the leader is silent, so that its
+            // clients can move to another member.
+            forgetLeader();
         }
     }
 

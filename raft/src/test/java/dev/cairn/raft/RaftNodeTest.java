@@ -10,6 +10,7 @@ import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.HardState;
+import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
@@ -242,6 +243,23 @@ class RaftNodeTest {
     void shouldWaitForTheTimeoutWithoutPreVote() {
         assertThat(ticksUntilCampaign(config(1, 2, 3).preVote(false).build(), 3, 3))
                 .isEqualTo(10);
+    }
+
+    @Test
+    void shouldForgetASilentLeaderAsALearner() {
+        ConfState members = new ConfState(IdSet.of(2), IdSet.of(1), IdSet.EMPTY, IdSet.EMPTY, false);
+        storage.applySnapshot(new Snapshot(ByteString.EMPTY, new SnapshotMetadata(members, 1, 1)));
+        RaftNode node = new RaftNode(config().build());
+        Message heartbeat =
+                Message.builder(MessageType.HEARTBEAT).from(2).to(1).term(1).build();
+        for (int round = 0; round < 2; round++) {
+            node.step(heartbeat);
+            for (int i = 0; i < 10; i++) {
+                assertThat(node.status().softState().leader()).isEqualTo(2);
+                node.tick();
+            }
+            assertThat(node.status().softState()).isEqualTo(new SoftState(Message.NONE, RaftRole.FOLLOWER));
+        }
     }
 
     @Test
