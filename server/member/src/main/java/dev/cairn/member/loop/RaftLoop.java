@@ -73,6 +73,9 @@ public final class RaftLoop implements Duty {
     private HardState hardState;
     private ConfState confState;
 
+    /** The commit index at the last change of the configuration. Former members may have acknowledged up to it. */
+    private long committedAtChange;
+
     /** The index of the last snapshot from a leader. It already includes the configuration changes up to there. */
     private long restoredTo;
 
@@ -165,6 +168,7 @@ public final class RaftLoop implements Duty {
                 if (lastIndex(applied.batch()) > restoredTo) {
                     for (ConfChange change : applied.confChanges()) {
                         confState = raft.applyConfChange(change.asV2());
+                        committedAtChange = raft.status().hardState().commit();
                         publishConfiguration();
                     }
                 }
@@ -437,7 +441,11 @@ public final class RaftLoop implements Duty {
     }
 
     private void publishSolo() {
-        boolean solo = softState.role() == RaftRole.LEADER && isSolo() && hasAppliedInTerm();
+        // A learner may be a replica, which acknowledges an entry when it has applied it, possibly before this member.
+        boolean solo = softState.role() == RaftRole.LEADER
+                && hasNobodyElse()
+                && parts.apply().appliedIndex() >= committedAtChange
+                && hasAppliedInTerm();
         parts.status().soloLeader(solo);
     }
 

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The queue of linearizable reads. One ReadIndex round serves all reads that are queued when it starts, and they
- * complete once the apply loop has reached the index of the round. A member that is the only voter needs no round.
+ * complete once the apply loop has reached the index of the round. The only member of a cluster needs no round.
  *
  * <p>Any thread may add a read; all other work is done by the Raft loop. A round without a response is repeated every
  * 500 ms, because its messages may be lost. Bounded: reads that exceed the bound fail with TOO_MANY_REQUESTS.
@@ -96,7 +96,7 @@ public final class ReadIndexQueue implements ReadGate {
         }
     }
 
-    /** Like {@link #await}, but also the only voter asks its Raft loop. So this read shows that the loop runs. */
+    /** Like {@link #await}, but also the only member asks its Raft loop. So this read shows that the loop runs. */
     public void awaitRound(Completion<Long> completion) {
         Waiting waiting = new Waiting(completion, clock.nanos() + timeoutNanos, readExecutor.get());
         // The flag is read after the read was added, so either this thread or the one that stops fails it.

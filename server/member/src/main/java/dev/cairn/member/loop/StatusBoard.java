@@ -51,7 +51,7 @@ public final class StatusBoard implements MemberStatus {
     }
 
     /**
-     * Whether this member is the leader, is the only voter, and has applied an entry of its term, and with it
+     * Whether this member is the leader, is the only member, and has applied an entry of its term, and with it
      * everything that was acknowledged in earlier terms. In its own term it acknowledges only what it has applied. So
      * linearizable reads can use its store directly.
      */

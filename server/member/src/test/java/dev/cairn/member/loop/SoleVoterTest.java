@@ -317,8 +317,47 @@ class SoleVoterTest {
         assertThat(changed).hasSize(1);
         assertThat(changed.get(0).member(OTHER)).isNotNull();
         assertThat(answers).hasSize(1);
-        assertThat(status.isSoloLeader()).isTrue();
         assertThat(toPeers).as("what the learner would have got").isNotEmpty().allMatch(m -> m.to() == OTHER);
+    }
+
+    /** A replica may apply and acknowledge a committed entry before the leader has applied it. */
+    @Test
+    void shouldReadAtTheCommitIndexBesideALearner() throws IOException {
+        elect();
+        add(true, new ArrayList<>());
+        settle();
+        propose("k", "v");
+        settleWithoutApplying();
+
+        assertReadsAtTheCommitIndex();
+    }
+
+    @Test
+    void shouldReadAtTheCommitIndexThatARemovedLearnerMayHaveSeen() throws IOException {
+        elect();
+        add(true, new ArrayList<>());
+        settle();
+        control.change(ConfChangeType.REMOVE_NODE, OTHER, ByteString.EMPTY, collecting(new ArrayList<>()));
+        settleWithoutApplying();
+        // The removal is applied, and the put is committed, before the Raft loop learns of either.
+        propose("k", "v");
+        raft.doWork(now);
+        log.doWork(now);
+        apply.doWork(now);
+        raft.doWork(now);
+        assertThat(status.isAlone()).isTrue();
+
+        assertReadsAtTheCommitIndex();
+        assertThat(status.isSoloLeader()).isTrue();
+    }
+
+    private void assertReadsAtTheCommitIndex() throws IOException {
+        long committed = status.committedIndex();
+        assertThat(status.appliedIndex()).isLessThan(committed);
+        List<Long> read = new ArrayList<>();
+        reads.await(collecting(read));
+        settle();
+        assertThat(read).containsExactly(committed);
     }
 
     @Test
@@ -490,6 +529,13 @@ class SoleVoterTest {
         int work;
         do {
             work = raft.doWork(now) + log.doWork(now) + apply.doWork(now);
+        } while (work > 0);
+    }
+
+    private void settleWithoutApplying() throws IOException {
+        int work;
+        do {
+            work = raft.doWork(now) + log.doWork(now);
         } while (work > 0);
     }
 
