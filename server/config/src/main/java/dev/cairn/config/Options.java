@@ -554,6 +554,11 @@ final class Options {
     static final Option<Long> AUDIT_MAX_FILES = unsigned(
             "audit-max-files", "10", Section.OPERATIONS, "Number of rotated audit files to retain (0 is unlimited).");
 
+    static final Option<Boolean> REPLICA =
+            bool("replica", "false", Section.OPERATIONS, "Serve all client requests as a learner, and stay a learner.");
+    static final Option<Duration> REPLICA_MAX_LAG = duration(
+            "replica-max-lag", "5s", Section.OPERATIONS, "Lag at which a replica is no longer ready (minimum 1s).");
+
     // Unsafe
     static final Option<Boolean> FORCE_NEW_CLUSTER = bool(
             "force-new-cluster",

@@ -344,6 +344,15 @@ public final class ServerConfig {
         return values.get(Options.DOWNGRADE_CHECK_TIME);
     }
 
+    /** Whether the member serves all client requests while it is a learner, and never asks for its promotion. */
+    public boolean replica() {
+        return values.get(Options.REPLICA);
+    }
+
+    public Duration replicaMaxLag() {
+        return values.get(Options.REPLICA_MAX_LAG);
+    }
+
     public int maxLearners() {
         return toInt(values.get(Options.MAX_LEARNERS));
     }

@@ -70,6 +70,7 @@ final class Validation {
         }
         compaction(values);
         features(values);
+        replica(values);
         backups(values, notices);
         ConsoleMode.parse(values.get(Options.CONSOLE));
         AuditSettings.of(values);
@@ -287,6 +288,26 @@ final class Validation {
         }
         if (!mode.equals("periodic") && !mode.equals("revision")) {
             throw new ConfigException("unknown auto-compaction-mode " + GoText.quote(mode));
+        }
+    }
+
+    /** A replica never founds a cluster, because founders are voters. */
+    private static void replica(Values values) throws ConfigException {
+        if (!values.get(Options.REPLICA)) {
+            if (values.isGiven(Options.REPLICA_MAX_LAG)) {
+                throw new ConfigException("--replica-max-lag requires --replica");
+            }
+            return;
+        }
+        if (values.isGiven(Options.INITIAL_CLUSTER_STATE)
+                && values.get(Options.INITIAL_CLUSTER_STATE).equals("new")) {
+            throw new ConfigException("--replica cannot found a cluster; add the member with"
+                    + " 'etcdctl member add --learner', and set --initial-cluster-state=existing");
+        }
+        values.put(Options.INITIAL_CLUSTER_STATE, "existing");
+        Duration lag = values.get(Options.REPLICA_MAX_LAG);
+        if (lag.compareTo(Duration.ofSeconds(1)) < 0) {
+            throw new ConfigException("--replica-max-lag must be at least 1s (set to " + GoDuration.format(lag) + ")");
         }
     }
 

@@ -9,6 +9,7 @@ import dev.cairn.console.ConsoleHandler;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.membership.Replica;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
@@ -31,8 +32,10 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -146,6 +149,18 @@ final class ClientPortHandlers {
         @Override
         public boolean isLearner() {
             return server.status().isLearner();
+        }
+
+        @Override
+        public boolean isReplica() {
+            return config.replica();
+        }
+
+        @Override
+        public Optional<Duration> excessiveLag() {
+            return Optional.ofNullable(server.replica())
+                    .filter(Replica::isLagging)
+                    .map(Replica::lag);
         }
 
         @Override

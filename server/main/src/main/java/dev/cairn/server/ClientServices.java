@@ -87,7 +87,7 @@ final class ClientServices {
                         config.warningUnaryRequestDuration(),
                         config.warningApplyDuration()),
                 new ClientMetadata(replication.status(), leaderWatch, metrics.server.clientRequestsTotal),
-                new LearnerInterceptor(replication.status()),
+                new LearnerInterceptor(replication.status(), config.replica()),
                 new AuditInterceptor(administration.audit, access));
         all = List.of(
                 intercepted(kv),

@@ -41,6 +41,7 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.membership.RaftGroup;
+import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.meter.StorageMeter;
@@ -376,6 +377,12 @@ public final class EtcdServer implements AutoCloseable {
 
     public StatusBoard status() {
         return core.replication().status();
+    }
+
+    /** Null without {@code --replica}. */
+    @Nullable
+    Replica replica() {
+        return core.replication().replica();
     }
 
     /** Gives access to the Raft core. */

@@ -11,6 +11,7 @@ import dev.cairn.member.loop.Slf4jRaftLogger;
 import dev.cairn.member.loop.StallHandOver;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ClusterListener;
+import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.repair.Replacements;
@@ -190,6 +191,10 @@ public final class MemberCore {
                 now));
         duties.addAll(repairs.duties(now, published::isDone));
         duties.add(stateMachine.snapshots());
+        Replica replica = replication.replica();
+        if (replica != null) {
+            duties.add(PeriodicDuties.onlyEvery(Replica.PROBE_NANOS, now, replica::probe));
+        }
         duties.addAll(housekeeping.duties(now));
         duties.add(PeriodicDuties.onlyEvery(MemberPublisher.RETRY_NANOS, now, publisher::retry));
         return duties;

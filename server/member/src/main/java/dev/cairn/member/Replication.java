@@ -15,11 +15,13 @@ import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.loop.TimeoutCause;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.QuorumContact;
+import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.NanoClock;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The way into the replicated log: the queues that the Raft loop takes its work from, the log loop, and the connections
@@ -40,6 +42,7 @@ public final class Replication {
     private final Proposer internalProposer;
     private final RaftControl control;
     private final ReadIndexQueue reads;
+    private final @Nullable Replica replica;
     private final LogLoop log;
 
     Replication(
@@ -70,6 +73,10 @@ public final class Replication {
         control = new RaftControl(ids, status, timeoutMillis, environment::removed, environment::wakeRaft, clock);
         reads = new ReadIndexQueue(
                 status, ids, timeoutMillis, environment::readExecutor, meter, environment::wakeRaft, clock);
+        replica = config.replica() ? new Replica(cluster, status, reads, config.replicaMaxLag(), clock) : null;
+        if (replica != null) {
+            meter.bind(status, replica);
+        }
         log = new LogLoop(
                 state.wal(),
                 state.hardState(),
@@ -127,6 +134,11 @@ public final class Replication {
 
     public ReadIndexQueue reads() {
         return reads;
+    }
+
+    /** Null without {@code --replica}. */
+    public @Nullable Replica replica() {
+        return replica;
     }
 
     public LogLoop log() {

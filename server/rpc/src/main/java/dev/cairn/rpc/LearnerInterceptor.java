@@ -17,19 +17,21 @@ import io.grpc.ServerInterceptor;
 /**
  * Refuses requests that a learner does not serve: all except its status, serializable ranges and snapshots of its
  * store. As in etcd, the same rule applies to all services. The member's role is checked when the request arrives, so a
- * learner that was promoted in the meantime serves it. Thread-safe.
+ * learner that was promoted in the meantime serves it. A replica serves everything. Thread-safe.
  */
 public final class LearnerInterceptor implements ServerInterceptor {
     private final MemberStatus status;
+    private final boolean replica;
 
-    public LearnerInterceptor(MemberStatus status) {
+    public LearnerInterceptor(MemberStatus status, boolean replica) {
         this.status = status;
+        this.replica = replica;
     }
 
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
-        boolean learner = status.isLearner();
+        boolean learner = !replica && status.isLearner();
         FailPoint.AFTER_IS_MEMBER_EXIST.hit();
         // The console shows a learner too.
         if (!learner || AdminGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {

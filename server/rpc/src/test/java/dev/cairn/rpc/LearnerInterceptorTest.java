@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 class LearnerInterceptorTest {
     private final List<String> reached = new ArrayList<>();
     private final FakeStatus status = new FakeStatus();
+    private boolean replica;
 
     @BeforeEach
     void becomeLearner() {
@@ -75,6 +76,13 @@ class LearnerInterceptorTest {
         assertThat(open(WatchGrpc.getWatchMethod())).isEqualTo(Status.OK);
     }
 
+    @Test
+    void shouldServeEverythingAsAReplica() {
+        replica = true;
+        assertThat(call(KVGrpc.getPutMethod(), PutRequest.getDefaultInstance())).isEqualTo(Status.OK);
+        assertThat(open(WatchGrpc.getWatchMethod())).isEqualTo(Status.OK);
+    }
+
     private <Q, R> Status open(MethodDescriptor<Q, R> method) {
         return run(method, null);
     }
@@ -86,7 +94,7 @@ class LearnerInterceptorTest {
     /** The status with which the interceptor ended the call; OK if it let the call through. */
     private <Q, R> Status run(MethodDescriptor<Q, R> method, @org.jspecify.annotations.Nullable Q request) {
         RecordedCall<Q, R> call = new RecordedCall<>(method);
-        ServerCall.Listener<Q> listener = new LearnerInterceptor(status)
+        ServerCall.Listener<Q> listener = new LearnerInterceptor(status, replica)
                 .interceptCall(call, new Metadata(), (started, metadata) -> new ServerCall.Listener<Q>() {
                     @Override
                     public void onHalfClose() {

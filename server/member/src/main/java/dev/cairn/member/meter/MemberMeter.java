@@ -12,6 +12,7 @@ import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.ReadIndexListener;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Reconfiguration;
+import dev.cairn.member.membership.Replica;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -78,6 +79,12 @@ public final class MemberMeter
         metrics.mvcc.eventsTotal.setSupplier(watches::eventsSent);
         metrics.mvcc.dbOpenReadTransactions.setSupplier(
                 () -> store.backendStats().readers());
+    }
+
+    /** Connects the gauges of a member with {@code --replica} with their sources. */
+    public void bind(MemberStatus status, Replica replica) {
+        metrics.cairn.replica.setSupplier(() -> status.isLearner() ? 1 : 0);
+        metrics.cairn.replicaLagSeconds.setSupplier(() -> replica.lag().toMillis() / 1000.0);
     }
 
     private void setFeatures(ServerConfig config) {

@@ -9,6 +9,8 @@ public final class CairnMetrics {
     public final Gauge lmdbReaders;
     public final Gauge lmdbReadersMax;
     public final Gauge compressionSavedBytes;
+    public final Gauge replica;
+    public final Gauge replicaLagSeconds;
     public final Gauge auditSequence;
     public final Counter auditDropped;
     public final Gauge auditFailing;
@@ -23,6 +25,8 @@ public final class CairnMetrics {
     CairnMetrics(Registry registry) {
         loopStalled = registry.gauges("cairn_loop_stalled", "Whether a loop makes no progress.", "loop");
         loopStalls = registry.counters("cairn_loop_stalls_total", "Times that a loop made no progress.", "loop");
+        replica = registry.gauge("cairn_replica", "Whether this member is a learner that serves clients.");
+        replicaLagSeconds = registry.gauge("cairn_replica_lag_seconds", "Upper bound of the lag of a replica.");
         lmdbPageSizeBytes = registry.gauge("cairn_lmdb_page_size_bytes", "Page size of the database.");
         lmdbPages = registry.gauge("cairn_lmdb_pages", "Pages of the database file.");
         lmdbPagesFree =

@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
  *       {@code non_learner}. A NOSPACE alarm does not make a member unready, because it still serves reads.
  * </ul>
  *
+ * <p>A replica passes {@code non_learner}. Its lag must be bounded: for {@code /health} wherever that needs a leader,
+ * and for the additional check {@code replica_lag} of {@code /readyz}.
+ *
  * <p>Each check of the last two pages also has its own page below them. On the pages with several checks,
  * {@code exclude=<check>} skips one and {@code verbose} lists them all.
  */
@@ -70,8 +73,12 @@ public final class HealthHandlers {
     public void addTo(Router router) {
         router.get("/health", this::health);
         addChecks(router, "livez", List.of("serializable_read"));
-        addChecks(
-                router, "readyz", List.of("data_corruption", "serializable_read", "linearizable_read", "non_learner"));
+        List<String> ready =
+                new ArrayList<>(List.of("data_corruption", "serializable_read", "linearizable_read", "non_learner"));
+        if (source.isReplica()) {
+            ready.add("replica_lag");
+        }
+        addChecks(router, "readyz", ready);
     }
 
     private void addChecks(Router router, String page, List<String> checks) {
@@ -98,6 +105,9 @@ public final class HealthHandlers {
         }
         if (!serializable && !source.hasLeader()) {
             return CompletableFuture.completedFuture(health("RAFT NO LEADER"));
+        }
+        if (!serializable && source.excessiveLag().isPresent()) {
+            return CompletableFuture.completedFuture(health("REPLICA LAG"));
         }
         return read(!serializable).thenApply(error -> health(error.isEmpty() ? "" : "RANGE ERROR:" + error));
     }
@@ -177,7 +187,12 @@ public final class HealthHandlers {
                 CompletableFuture.completedFuture(
                         source.alarms().contains(Alarm.CORRUPT) ? "alarm activated: CORRUPT" : "");
             case "non_learner" ->
-                CompletableFuture.completedFuture(source.isLearner() ? "not supported for learner" : "");
+                CompletableFuture.completedFuture(
+                        source.isLearner() && !source.isReplica() ? "not supported for learner" : "");
+            case "replica_lag" ->
+                CompletableFuture.completedFuture(source.excessiveLag()
+                        .map(lag -> "up to " + lag.toMillis() + "ms behind the leader")
+                        .orElse(""));
             default -> throw new IllegalArgumentException("unknown check " + check);
         };
     }

@@ -1,5 +1,7 @@
 package dev.cairn.transport.http;
 
+import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
@@ -18,6 +20,16 @@ public interface HealthSource {
     boolean hasLeader();
 
     boolean isLearner();
+
+    /** Whether the member has {@code --replica}, and so serves clients as a learner too. */
+    default boolean isReplica() {
+        return false;
+    }
+
+    /** The lag of a replica, if it has reached its bound. */
+    default Optional<Duration> excessiveLag() {
+        return Optional.empty();
+    }
 
     /**
      * Reads one key without authentication. On failure, completes with an exception whose message is shown. The caller
