@@ -27,6 +27,9 @@ import java.util.function.BooleanSupplier;
  * in use.
  */
 final class SegmentFile implements AutoCloseable {
+    /** Stands for the length of a segment that an earlier process has finished. */
+    static final long WHOLE = Long.MAX_VALUE;
+
     /** Linux caches a file in pieces as long as the first write, and each sync examines a whole piece. */
     private static final int ZEROS_BYTES = 32 << 10;
 
@@ -41,6 +44,8 @@ final class SegmentFile implements AutoCloseable {
 
     /** All bytes on the disk from the writer's position to this offset are zeros. Written under {@code fillLock}. */
     private volatile long filled;
+
+    private volatile long durable = WHOLE;
 
     private SegmentFile(Path file, FileChannel channel, FileChannel fillChannel) {
         this.file = file;
@@ -103,6 +108,15 @@ final class SegmentFile implements AutoCloseable {
 
     long filled() {
         return filled;
+    }
+
+    /** The length of the records that are complete and never change again. Any thread. */
+    long durable() {
+        return durable;
+    }
+
+    void durable(long length) {
+        durable = length;
     }
 
     /** Gives the file its final name. The name must be durable before any data in the file is reported as durable. */
@@ -183,6 +197,7 @@ final class SegmentFile implements AutoCloseable {
             channel.truncate(length);
         }
         channel.force(true);
+        durable = length;
     }
 
     @Override

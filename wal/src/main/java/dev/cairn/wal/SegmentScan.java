@@ -21,12 +21,23 @@ final class SegmentScan {
      * @param last whether this is the last segment of the log, the only one that a crash can have torn
      */
     SegmentScan(Path file, FileChannel channel, ChainedCrc crc, boolean first, boolean last) throws IOException {
+        this(file, channel, crc, first, last, new WalFrameReader(channel, 0));
+    }
+
+    /** Reads a segment up to an offset, before which nothing can be torn. */
+    static SegmentScan ofDurable(Path file, FileChannel channel, ChainedCrc crc, boolean first, long end)
+            throws IOException {
+        return new SegmentScan(file, channel, crc, first, false, new WalFrameReader(channel, 0, end));
+    }
+
+    private SegmentScan(
+            Path file, FileChannel channel, ChainedCrc crc, boolean first, boolean last, WalFrameReader frames) {
         this.file = file;
         this.channel = channel;
         this.crc = crc;
         this.first = first;
         this.last = last;
-        this.frames = new WalFrameReader(channel, 0);
+        this.frames = frames;
     }
 
     /**

@@ -50,8 +50,13 @@ final class WalFrameReader {
     private int crc;
 
     WalFrameReader(FileChannel channel, long start) throws IOException {
+        this(channel, start, Long.MAX_VALUE);
+    }
+
+    /** @param end the offset from which the file is ignored */
+    WalFrameReader(FileChannel channel, long start, long end) throws IOException {
         this.channel = channel;
-        this.size = channel.size();
+        this.size = Math.min(channel.size(), end);
         this.window = new byte[(int) Math.min(WINDOW_BYTES, size)];
         this.data = new RecordBytes(window, 0, 0);
         this.windowStart = start;

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Appends to a log.
  *
- * <p><b>Thread.</b> Confined to the log's thread, which is the first one that appends. {@link #firstHeldSequence} may
- * be called from any thread. The helper of {@link WalOptions} prepares segments concurrently.
+ * <p><b>Thread.</b> Confined to the log's thread, which is the first one that appends. {@link #firstHeldSequence} and
+ * {@link #scrub} may be called from any thread. The helper of {@link WalOptions} prepares segments concurrently.
  *
  * <p><b>Contract.</b> {@link #append} passes a batch to the operating system, with one write for each MiB, and returns
  * whether it must be made durable; {@link #sync} does that. A batch with entries must be synced before the next batch
@@ -52,7 +52,9 @@ public final class WalWriter implements AutoCloseable {
     /** The locked segments, oldest first. The last one is written to. */
     private final Deque<WalReader.Held> held;
 
-    private volatile long firstHeldSequence;
+    /** A copy of {@link #held} for other threads, without a segment that lacks its final name. */
+    private volatile List<WalReader.Held> published;
+
     private HardState hardState;
     private long lastIndex;
     private boolean entriesUnsynced;
@@ -72,8 +74,9 @@ public final class WalWriter implements AutoCloseable {
         this.hardState = contents.hardState();
         this.lastIndex = contents.lastIndex();
         this.held = held;
-        this.firstHeldSequence = held.getFirst().name().sequence();
         this.appender = appender;
+        appender.segment().durable(appender.end());
+        this.published = List.copyOf(held);
         this.preparer = new SegmentPreparer(directory, options);
     }
 
@@ -168,7 +171,12 @@ public final class WalWriter implements AutoCloseable {
 
     /** The number of the oldest segment that is still locked. Thread-safe; needed by {@link WalDirectory#purge}. */
     public long firstHeldSequence() {
-        return firstHeldSequence;
+        return published.get(0).name().sequence();
+    }
+
+    /** Begins a check of the locked segments, which goes on while the log is written. Thread-safe. */
+    public WalScrub scrub() {
+        return new WalScrub(published.stream().map(WalReader.Held::segment).toList());
     }
 
     /**
@@ -263,7 +271,7 @@ public final class WalWriter implements AutoCloseable {
         for (int i = 0; i < covered; i++) {
             held.removeFirst().segment().close();
         }
-        firstHeldSequence = held.getFirst().name().sequence();
+        published = List.copyOf(held);
     }
 
     /** Syncs the log, unless it is poisoned, and releases all locks. To be called when the log's thread has ended. */
@@ -286,17 +294,16 @@ public final class WalWriter implements AutoCloseable {
     }
 
     private void syncSegment() throws IOException {
-        if (!options.syncs) {
-            entriesUnsynced = false;
-            return;
+        if (options.syncs) {
+            options.listener.beforeSync();
+            long start = System.nanoTime();
+            FailPoint.WAL_BEFORE_SYNC.hit();
+            appender.segment().channel().force(false);
+            FailPoint.WAL_AFTER_SYNC.hit();
+            options.listener.synced(System.nanoTime() - start);
         }
-        options.listener.beforeSync();
-        long start = System.nanoTime();
-        FailPoint.WAL_BEFORE_SYNC.hit();
-        appender.segment().channel().force(false);
-        FailPoint.WAL_AFTER_SYNC.hit();
-        options.listener.synced(System.nanoTime() - start);
         entriesUnsynced = false;
+        appender.segment().durable(appender.end());
     }
 
     private void cut() throws IOException {
@@ -314,6 +321,8 @@ public final class WalWriter implements AutoCloseable {
         next.channel().force(true);
         next.rename(directory.resolve(name.fileName()));
         Directories.sync(directory);
+        next.durable(appender.end());
+        published = List.copyOf(held);
         options.listener.segmentStarted(name.fileName());
     }
 

@@ -98,8 +98,8 @@ public final class ChecksummedBackend extends ForwardingBackend {
     }
 
     /**
-     * The same backend, reporting failures to another {@link StoreFailure}. Only one of the two may be used from now
-     * on.
+     * The same backend, reporting failures to another {@link StoreFailure}. Only one of the two may be written
+     * from now on.
      */
     public ChecksummedBackend reportingTo(StoreFailure other) {
         return new ChecksummedBackend(backend, tableSums, other, true);

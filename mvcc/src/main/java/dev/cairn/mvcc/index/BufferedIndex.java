@@ -243,6 +243,11 @@ public final class BufferedIndex extends ForwardingBackend {
         return committed.closed() == null && committed.current().isEmpty();
     }
 
+    /** The backend without the changes in memory. */
+    public Backend stored() {
+        return backend;
+    }
+
     /** Writes some entries to the backend, in a transaction of its own. Thread of the write transaction. */
     public void writeSome() {
         writeSome(ENTRIES_OF_A_STEP);

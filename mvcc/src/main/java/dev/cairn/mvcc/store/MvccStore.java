@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.store;
 
+import dev.cairn.mvcc.inspection.StoreScrub;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.mvcc.AppliedState;
@@ -746,6 +747,11 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         try (StoreFlusher.FlushedView flushed = flusher.flushAndOpen()) {
             EtcdView.visit(flushed.view(), visitor);
         }
+    }
+
+    /** Begins a check of all stored records, which goes on while the store is used. */
+    public StoreScrub scrub() {
+        return new StoreScrub(state);
     }
 
     /**

@@ -464,6 +464,11 @@ final class Options {
             "1m0s",
             Section.FEATURES,
             "Interval at which the leader compares the compaction hashes of the members.");
+    static final Option<Duration> SCRUB_INTERVAL = duration(
+            "scrub-interval",
+            "24h0m0s",
+            Section.OPERATIONS,
+            "Interval between background checks of the log and the store (0 to disable).");
     static final Option<Long> COMPACTION_BATCH_LIMIT = signed(
             "compaction-batch-limit",
             "0",

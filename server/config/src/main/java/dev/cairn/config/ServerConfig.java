@@ -375,6 +375,11 @@ public final class ServerConfig {
         return values.get(Options.CORRUPT_CHECK_TIME);
     }
 
+    /** The time between two passes of the scrub; zero for none. */
+    public Duration scrubInterval() {
+        return values.get(Options.SCRUB_INTERVAL);
+    }
+
     /** The interval at which the leader compares the hashes of compactions, if that feature gate is on. */
     public Duration compactHashCheckTime() {
         return values.get(Options.COMPACT_HASH_CHECK_TIME);

@@ -332,6 +332,10 @@ final class Validation {
                                 + SAMPLES_MAX + ")");
             }
         }
+        Duration scrub = values.get(Options.SCRUB_INTERVAL);
+        if (scrub.isNegative()) {
+            throw new ConfigException("--scrub-interval must be >=0 (set to " + GoDuration.format(scrub) + ")");
+        }
         Duration corrupt = values.get(Options.CORRUPT_CHECK_TIME);
         if (corrupt.isNegative()) {
             // etcd accepts this value and then ends with a stack trace.

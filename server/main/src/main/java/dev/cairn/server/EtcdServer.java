@@ -1,6 +1,8 @@
 package dev.cairn.server;
 
 import dev.cairn.rpc.DiagnosisCalls;
+import dev.cairn.backup.scrub.Scrub;
+import dev.cairn.backup.scrub.LastRun;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.backup.OutgoingSnapshots;
@@ -118,6 +120,8 @@ public final class EtcdServer implements AutoCloseable {
     private final LoopThreads loops;
     private final DutyThread flushThread;
     private final DutyThread houseThread;
+    private final DutyThread scrubThread;
+    private final Scrub scrub;
     private final DutyThread watchdogThread;
     private final Watchdog watchdog;
     private final ExecutorService segments;
@@ -158,6 +162,7 @@ public final class EtcdServer implements AutoCloseable {
 
         flushThread = new DutyThread(threads, "etcd-flush", onFailure);
         houseThread = new DutyThread(threads, "etcd-house", onFailure);
+        scrubThread = new DutyThread(threads, "etcd-scrub", onFailure);
         watchdogThread = new DutyThread(threads, "etcd-watchdog", onFailure);
         loops = new LoopThreads(threads, this::isAlone, onFailure);
 
@@ -205,6 +210,14 @@ public final class EtcdServer implements AutoCloseable {
         v2Api = config.enableV2() ? v2Api(config, metrics, tracing) : null;
         scheduledBackups = scheduledBackups(metrics, random);
 
+        scrub = new Scrub(
+                config.scrubInterval(),
+                state.wal(),
+                state.store(),
+                new LastRun(config.memberDir(), config.walDir()),
+                core.housekeeping()::isRepairable,
+                metrics.scrub,
+                NanoClock.SYSTEM);
         watchdog = watchdog(network, metrics.cairn);
         register(new QueueMetrics(metrics.cairn), network);
 
@@ -261,6 +274,7 @@ public final class EtcdServer implements AutoCloseable {
                 core.raftLoop(), core.replication().log(), core.stateMachine().apply(), state.alone());
         flushThread.start(List.of(core.flushing()));
         houseThread.start(houseDuties());
+        scrubThread.start(List.of(scrub));
         watchdogThread.start(List.of(watchdog, core.stallHandOver(this::stalledNanos)));
         core.publish();
     }
@@ -294,6 +308,7 @@ public final class EtcdServer implements AutoCloseable {
         duties.add(PeriodicDuties.every(HOUSEKEEPING_NANOS, now, services.renewals()::doWork));
         duties.add(PeriodicDuties.onlyEvery(
                 TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), now, services.leaderWatch()::check));
+        duties.addAll(core.housekeeping().majorityChecks(now));
         duties.addAll(administration.duties(now));
         if (v2Api != null) {
             duties.add(PeriodicDuties.onlyEvery(SWEEPING_NANOS, now, v2Api::sweep));
@@ -560,6 +575,7 @@ public final class EtcdServer implements AutoCloseable {
         core.stateMachine().watches().close();
         watchdogThread.stop();
         houseThread.stop();
+        scrubThread.stop();
         core.housekeeping().close();
         if (scheduledBackups != null) {
             scheduledBackups.close();

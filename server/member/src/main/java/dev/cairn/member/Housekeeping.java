@@ -1,5 +1,8 @@
 package dev.cairn.member;
 
+import dev.cairn.member.corruption.RepairGate;
+import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.corruption.MajorityCheck;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Completion;
@@ -41,6 +44,8 @@ public final class Housekeeping implements AutoCloseable {
     private final VersionMonitor versions;
     private final NoSpaceAlarmRelease alarmRelease;
     private final CorruptionCheck check;
+    private final MajorityCheck majority;
+    private final RepairGate repairGate;
     private final long memberId;
     private final BooleanSupplier leading;
     private final ExecutorService checks;
@@ -65,13 +70,22 @@ public final class Housekeeping implements AutoCloseable {
                 now);
         alarmRelease =
                 new NoSpaceAlarmRelease(stateMachine.quota(), stateMachine.alarms(), proposer, memberId, now);
+        PeerHashes hashes = environment.hashes(replication.cluster(), timeout);
+        majority = new MajorityCheck(
+                LocalHashes.of(store),
+                hashes,
+                () -> replication.cluster().view().voters(),
+                () -> stateMachine.alarms().isActive(AlarmType.CORRUPT));
+        repairGate =
+                new RepairGate(config.autoRepair(), replication.cluster(), replication.peers(), environment.clock());
         check = new CorruptionCheck(
                 memberId,
                 timeout,
                 LocalHashes.of(store),
-                environment.hashes(replication.cluster(), timeout),
+                hashes,
                 replication.reads(),
-                this::raiseCorrupt);
+                this::raiseCorrupt,
+                config.autoRepair() ? majority::isOutvoted : (local, answers) -> false);
     }
 
     /** This member has become the leader. Raft loop. */
@@ -98,6 +112,18 @@ public final class Housekeeping implements AutoCloseable {
                     .log();
             throw new StartException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    /** Whether this member would be repaired if it stopped now. Any thread. */
+    public boolean isRepairable() {
+        return repairGate.isOpen();
+    }
+
+    /** The comparisons of this member's hash with the majority's. Not among the core's duties: they need a thread. */
+    public List<Duty> majorityChecks(long nowNanos) {
+        return config.autoRepair()
+                ? majority.duties(config.compactHashCheckTime(), this::isRepairable, checks, nowNanos)
+                : List.of();
     }
 
     /** Adds the queue of corruption checks to the metrics. */

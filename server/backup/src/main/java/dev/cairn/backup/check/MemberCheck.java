@@ -1,5 +1,6 @@
 package dev.cairn.backup.check;
 
+import dev.cairn.mvcc.backend.lmdb.PageCheck;
 import dev.cairn.backup.directory.StoppedMember;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.StartException;
@@ -82,6 +83,12 @@ public final class MemberCheck {
         if (Files.size(place.resolve("data.mdb")) == 0) {
             // LMDB would create a new store in an empty file.
             findings.problem(place.resolve("data.mdb") + " is empty");
+            return null;
+        }
+        Optional<String> pages = PageCheck.run(place);
+        if (pages.isPresent()) {
+            // LMDB might not survive reading the records.
+            findings.problem(place + ": " + pages.get());
             return null;
         }
         try {

@@ -1,5 +1,10 @@
 package dev.cairn.backup.install;
 
+import dev.cairn.files.FileFailures;
+import dev.cairn.mvcc.InvalidContentException;
+import dev.cairn.bbolt.BoltException;
+import dev.cairn.member.api.DamagedMemberException;
+import dev.cairn.backup.scrub.LastRun;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
@@ -57,6 +62,7 @@ public final class StoreRecovery {
     private final Path lmdb;
     private final SnapStore files;
     private final StagingStores staging;
+    private final LastRun lastRun;
 
     /**
      * @param lmdb the directory of the store, which may not exist yet
@@ -72,6 +78,7 @@ public final class StoreRecovery {
             throw new IllegalArgumentException("store has no parent directory: " + lmdb);
         }
         this.staging = new StagingStores(member, stores);
+        this.lastRun = new LastRun(member, wal);
     }
 
     /**
@@ -91,9 +98,7 @@ public final class StoreRecovery {
             }
             setAside();
         } else if (!hasStore()) {
-            throw new StartException("data directory has a WAL (" + wal + ") but no store (" + lmdb
-                    + "); restore the store, or remove this member from its cluster and add it again with an empty"
-                    + " data directory");
+            throw lastRun.missing("data directory has a WAL (" + wal + ") but no store (" + lmdb + ")");
         }
         MvccStore store = MvccStore.open(options);
         long applied = store.appliedState().index();
@@ -107,7 +112,7 @@ public final class StoreRecovery {
                 .addKeyValue("snapshot-index", start.index())
                 .addKeyValue("applied-index", applied)
                 .log();
-        importDatabase(received, start.index());
+        importReceived(received, start.index());
         RetiredFile.deleteIfExists(received);
         return MvccStore.open(options);
     }
@@ -218,6 +223,19 @@ public final class StoreRecovery {
             throw new StartException("database " + database + " has applied index " + ofDatabase + ", but the store in "
                     + lmdb + " has " + ofStore + ": etcd has used this data directory since the store was created;"
                     + " keep one of them and move the other away");
+        }
+    }
+
+    /** The file was imported once when it arrived, so content that cannot be imported now has been damaged since. */
+    private void importReceived(Path database, long index) throws IOException, DamagedMemberException {
+        try {
+            importDatabase(database, index);
+        } catch (IOException e) {
+            if (Stream.of(e, e.getCause())
+                    .anyMatch(cause -> cause instanceof BoltException || cause instanceof InvalidContentException)) {
+                throw new DamagedMemberException(FileFailures.text(e));
+            }
+            throw e;
         }
     }
 

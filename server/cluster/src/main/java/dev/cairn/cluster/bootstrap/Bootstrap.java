@@ -2,8 +2,8 @@ package dev.cairn.cluster.bootstrap;
 
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.RepairFiles;
-import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.backup.scrub.LastRun;
 import dev.cairn.backup.directory.DataDirectory;
 import dev.cairn.backup.recovery.Recovery;
 import dev.cairn.backup.recovery.Storage;
@@ -69,6 +69,7 @@ public final class Bootstrap {
         DataDirectory directory = DataDirectory.open(config.dataDir(), config.memberDir(), config.walDir());
         Result result = null;
         try {
+            new LastRun(config.memberDir(), config.walDir()).begin(directory.lmdb());
             StoreOptions store = medium.store(directory.lmdb())
                     .withFlush(config.backendBatchInterval().toNanos(), config.backendBatchLimit(), OVERLAY_BYTES_MAX)
                     .withCompaction(
@@ -167,7 +168,8 @@ public final class Bootstrap {
     }
 
     private static StartException withoutLog(ServerConfig config, DataDirectory directory, String found) {
-        return new DamagedMemberException("data directory " + config.dataDir() + " contains " + found
-                + " but no write-ahead log (" + directory.wal() + "); restore the log, or use an empty data directory");
+        return new LastRun(config.memberDir(), config.walDir())
+                .missing("data directory " + config.dataDir() + " contains " + found + " but no write-ahead log ("
+                        + directory.wal() + ")");
     }
 }

@@ -1,6 +1,6 @@
 package dev.cairn.member.api;
 
-/** The files of a member are damaged in a way that neither the store nor the log can see by itself. */
+/** Damage that a start, the scrub or a comparison with peers has found. The member must not run on its files. */
 public final class DamagedMemberException extends StartException {
     private static final long serialVersionUID = 1L;
 

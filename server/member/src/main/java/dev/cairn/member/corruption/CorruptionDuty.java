@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one kind of check at intervals while this member is the leader. Confined to the thread that runs the duty. The
+ * Runs one kind of check at intervals while a condition holds. Confined to the thread that runs the duty. The
  * check itself runs on the executor, one at a time; a check that falls due while another runs is skipped.
  */
 public final class CorruptionDuty implements Duty {
@@ -22,19 +22,19 @@ public final class CorruptionDuty implements Duty {
     }
 
     private final long intervalNanos;
-    private final BooleanSupplier leading;
+    private final BooleanSupplier wanted;
     private final Check check;
     private final Executor executor;
     private final AtomicBoolean running = new AtomicBoolean();
     private long nextNanos;
 
-    /** @param leading whether this member is the leader */
-    public CorruptionDuty(Duration interval, BooleanSupplier leading, Check check, Executor executor, long nowNanos) {
+    /** @param wanted whether a check that falls due is made, for example whether this member is the leader */
+    public CorruptionDuty(Duration interval, BooleanSupplier wanted, Check check, Executor executor, long nowNanos) {
         if (interval.isZero() || interval.isNegative()) {
             throw new IllegalArgumentException("interval: " + interval + " (expected: more than 0)");
         }
         this.intervalNanos = interval.toNanos();
-        this.leading = leading;
+        this.wanted = wanted;
         this.check = check;
         this.executor = executor;
         this.nextNanos = nowNanos + intervalNanos;
@@ -46,7 +46,7 @@ public final class CorruptionDuty implements Duty {
             return 0;
         }
         nextNanos = nowNanos + intervalNanos;
-        if (leading.getAsBoolean() && running.compareAndSet(false, true)) {
+        if (wanted.getAsBoolean() && running.compareAndSet(false, true)) {
             try {
                 executor.execute(this::run);
             } catch (RejectedExecutionException e) {

@@ -6,6 +6,9 @@
  * corrupt. {@link dev.cairn.member.corruption.CorruptionDuty} schedules them. A comparison reads the whole store and
  * waits for the network, so it runs on a separate thread, which exists only while there is a comparison to make.
  * {@link dev.cairn.member.corruption.PeerHashes} is the interface for requests to peers.
+ *
+ * <p>For repairs, {@link dev.cairn.member.corruption.Damage} tells damage from other failures, and
+ * {@link dev.cairn.member.corruption.MajorityCheck} lets a member find out that it is the one that differs.
  */
 @NullMarked
 package dev.cairn.member.corruption;

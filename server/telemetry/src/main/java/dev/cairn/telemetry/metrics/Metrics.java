@@ -19,6 +19,7 @@ public final class Metrics {
     public final NetworkMetrics network;
     public final CairnMetrics cairn;
     public final RepairMetrics repair;
+    public final ScrubMetrics scrub;
     public final ProxyMetrics proxy;
     public final PrefixMetrics prefixes;
 
@@ -47,6 +48,7 @@ public final class Metrics {
         network = new NetworkMetrics(registry);
         cairn = new CairnMetrics(registry);
         repair = new RepairMetrics(registry);
+        scrub = new ScrubMetrics(registry);
         proxy = new ProxyMetrics(registry);
         prefixes = new PrefixMetrics(registry);
 

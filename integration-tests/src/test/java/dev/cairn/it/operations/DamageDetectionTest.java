@@ -1,0 +1,200 @@
+package dev.cairn.it.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.it.cluster.Group;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Goal: damage is found, told from other failures, and leads to a repair where one is possible. */
+@Tag("cluster")
+@Timeout(400)
+class DamageDetectionTest {
+    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final String DAMAGED = "\"runbook\":\"docs/operations.md#damaged-member\"";
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void shouldReportWhatTheScrubFindsAndServeOnWithoutPeers() throws IOException {
+        try (ServerProcess server =
+                ServerProcess.start(Programs.ours(), directory, "--auto-repair", "--scrub-interval=100ms")) {
+            ctl(server, "put", "key", "never read again");
+            ctl(server, "put", "key", "current");
+            // Flushes the store.
+            ctl(server, "endpoint", "hashkv");
+            server.await("a pass", LIMIT, () -> server.logTail().contains("scrub found no damage"));
+            FileDamage.flip(server.dataDirectory(), "never read again");
+            server.await("the finding", LIMIT, () -> server.page("/metrics").contains("cairn_scrub_damaged 1"));
+            assertThat(server.logTail()).contains("does not match its checksum", DAMAGED);
+            assertThat(ctl(server, "get", "key")).contains("current");
+        }
+    }
+
+    @Test
+    void shouldCheckThePagesAfterEndsByASignal() throws IOException {
+        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory)) {
+            ctl(server, "put", "key", "value");
+            server.terminate(LIMIT);
+            crashTwice(server);
+            assertThat(server.tryStart(LIMIT)).endsWith("exit code 1");
+            assertThat(server.logTail()).contains("but there is a page at offset", DAMAGED);
+            Command.Result check = Command.etcdutl("check", server.dataDirectory().toString());
+            assertThat(check.exit()).isOne();
+        }
+    }
+
+    @Test
+    void shouldTellALostLogFromAMistypedFlag() throws IOException {
+        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory)) {
+            server.terminate(LIMIT);
+            assertThat(server.withFlags("--wal-dir=" + directory.resolve("typo")).tryStart(LIMIT))
+                    .isNotNull();
+            assertThat(server.logTail()).contains("check --data-dir and --wal-dir").doesNotContain(DAMAGED);
+            Files.move(server.dataDirectory().resolve("member/wal"), directory.resolve("lost"));
+            assertThat(server.withFlags().tryStart(LIMIT)).isNotNull();
+            assertThat(server.logTail()).contains(DAMAGED);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("faults")
+    @MostlyWaits
+    void shouldRepairWhatTheScrubFindsOnlyBesideAQuorum() {
+        try (Group group = found("--scrub-interval=200ms")) {
+            String id = group.id(0);
+            group.member(2).kill();
+            FileDamage.LOG.inflict(group.member(0).dataDirectory());
+            awaitLog(group.member(0), "scrub found damage");
+            group.ctlUntilDone(0, "put", "still", "needed");
+            assertThat(group.member(0).log()).doesNotContain("repair: ");
+            group.start(2);
+            awaitRepair(group, 0, id);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("faults")
+    @MostlyWaits
+    void shouldRepairAStoreThatEndsTheProcess() throws IOException {
+        try (Group group = found()) {
+            String id = group.id(0);
+            ServerProcess member = group.member(0);
+            member.terminate(LIMIT);
+            crashTwice(member);
+            member.start();
+            awaitRepair(group, 0, id);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"leader", "follower", "compaction"})
+    @Tag("long")
+    @Tag("faults")
+    @MostlyWaits
+    void shouldRepairTheMemberWhoseHashDiffers(String how) throws KvException {
+        try (Group group = found("--compact-hash-check-time=1s")) {
+            String id = group.id(0);
+            List<String> others = List.of(group.id(1), group.id(2));
+            ServerProcess member = group.member(0);
+            int leader = how.equals("leader") ? 0 : 1;
+            if (!how.equals("compaction")) {
+                group.member(leader).terminate(LIMIT);
+                group.member(leader)
+                        .withVariables(Map.of("ETCD_CORRUPT_CHECK_TIME", "3s"))
+                        .start();
+            }
+            member.terminate(LIMIT);
+            diverge(member);
+            group.ctlUntilDone(1, "put", "key", "right");
+            member.start();
+            group.makeLeader(leader);
+            if (how.equals("compaction")) {
+                group.ctlUntilDone(1, "compact", "3");
+            }
+            awaitLog(member, "the store differs from the majority's");
+            awaitRepair(group, 0, id);
+            assertThat(List.of(group.id(1), group.id(2))).isEqualTo(others);
+            assertThat(group.ctlUntilDone(0, "alarm", "list")).isBlank();
+            assertThat(group.member(1).log().contains("CORRUPT")).isEqualTo(how.equals("follower"));
+        }
+    }
+
+    private Group found(String... flags) {
+        List<String> all = new ArrayList<>(List.of(flags));
+        all.add("--auto-repair");
+        Group group = Group.found(directory, all, Group.ours(), Group.ours(), Group.ours());
+        group.ctlUntilDone(0, "put", "key", "value");
+        group.awaitEqualStores();
+        return group;
+    }
+
+    /** Gives the store a revision with a valid checksum that the cluster has never written. */
+    private static void diverge(ServerProcess member) throws KvException {
+        try (MvccStore store =
+                MvccStore.open(StoreOptions.lmdb(member.dataDirectory().resolve("member/lmdb"), 0))) {
+            AppliedState applied = store.appliedState();
+            store.put(PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("invented"))
+                    .build());
+            store.applied(applied.index(), applied.term());
+        }
+    }
+
+    /** Cuts the store after its meta pages, which then refer to pages beyond the end of the file. */
+    private void crashTwice(ServerProcess server) throws IOException {
+        Path store = server.dataDirectory().resolve("member/lmdb/data.mdb");
+        try (RandomAccessFile file = new RandomAccessFile(store.toFile(), "rw")) {
+            file.setLength(8192);
+        }
+        server.withVariables(
+                Map.of("CAIRN_JAVA_OPTS", "-XX:-CreateCoredumpOnCrash -XX:ErrorFile=" + directory.resolve("crash")));
+        for (int i = 0; i < 2; i++) {
+            assertThat(server.tryStart(LIMIT)).isNotNull();
+            assertThat(server.logTail()).contains("SIGBUS");
+        }
+    }
+
+    private static void awaitRepair(Group group, int number, String oldId) {
+        group.member(number).await("a voter with a new ID", LIMIT, () -> {
+            String members = group.ctl((number + 1) % 3, "member", "list").out();
+            return !members.contains(oldId)
+                    && members.lines().filter(line -> line.endsWith("false")).count() == 3;
+        });
+        group.ctlUntilDone(number, "put", "after", "the repair");
+        group.awaitEqualStores();
+    }
+
+    private static void awaitLog(ServerProcess server, String text) {
+        server.await(text, LIMIT, () -> server.log().contains(text));
+    }
+
+    private static String ctl(ServerProcess server, String... arguments) {
+        return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+    }
+}

@@ -1,0 +1,5 @@
+/** The runbooks, and how members find damage in their files. */
+@NullMarked
+package dev.cairn.it.operations;
+
+import org.jspecify.annotations.NullMarked;

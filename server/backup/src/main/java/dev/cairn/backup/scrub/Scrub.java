@@ -1,0 +1,174 @@
+package dev.cairn.backup.scrub;
+
+import dev.cairn.files.FileFailures;
+import dev.cairn.member.api.DamagedMemberException;
+import dev.cairn.member.api.Runbook;
+import dev.cairn.member.corruption.Damage;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.mvcc.inspection.StoreScrub;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.telemetry.metrics.ScrubMetrics;
+import dev.cairn.wal.WalScrub;
+import dev.cairn.wal.WalWriter;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the log and then the store at intervals, in small steps with pauses. Confined to a thread that may block on the
+ * disk and is never interrupted. It stops before the store and the log are closed.
+ *
+ * <p>Damage that it finds has not hurt anybody yet, and the member may be needed for a quorum. So it is logged and
+ * shown in the metrics, and ends the member only once a repair can follow.
+ */
+public final class Scrub implements Duty {
+    private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
+
+    private static final long STEP_BYTES = 256 << 10;
+
+    /** A pause takes this many times as long as its step, so the scrub makes way on a busy processor or disk. */
+    private static final int PAUSE_FACTOR = 49;
+
+    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    /** Before the first pass. Shorter than most intervals, so that a member that restarts daily is scrubbed too. */
+    private static final long DELAY_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    /** Before the first pass after an abrupt end, and between two looks at whether a repair can follow. */
+    private static final long SOON_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** A pass does not read LMDB's free list. Only writes do, so they get this long to run into damage there. */
+    private static final long PROBATION_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final long intervalNanos;
+    private final WalWriter wal;
+    private final MvccStore store;
+    private final LastRun lastRun;
+    private final BooleanSupplier repairable;
+    private final ScrubMetrics metrics;
+    private final NanoClock clock;
+    private final long startedNanos;
+
+    private long nextStepNanos;
+    private @Nullable Pass pass;
+
+    /** What the last pass has found. */
+    private @Nullable String damage;
+
+    /** Whether the abrupt end of the previous process is still unexplained. */
+    private boolean suspect;
+
+    private boolean passed;
+
+    private record Pass(WalScrub log, StoreScrub store, long startedNanos) {}
+
+    /**
+     * @param interval from the end of a pass to the start of the next; zero for no passes
+     * @param repairable whether the member would be repaired if it failed now
+     */
+    public Scrub(
+            Duration interval,
+            WalWriter wal,
+            MvccStore store,
+            LastRun lastRun,
+            BooleanSupplier repairable,
+            ScrubMetrics metrics,
+            NanoClock clock) {
+        this.intervalNanos = interval.toNanos();
+        this.wal = wal;
+        this.store = store;
+        this.lastRun = lastRun;
+        this.repairable = repairable;
+        this.metrics = metrics;
+        this.clock = clock;
+        startedNanos = clock.nanos();
+        suspect = lastRun.opened();
+        nextStepNanos = startedNanos + Math.min(intervalNanos, suspect ? SOON_NANOS : DELAY_NANOS);
+    }
+
+    @Override
+    public int doWork(long nowNanos) throws DamagedMemberException {
+        if (damage != null && repairable.getAsBoolean()) {
+            throw new DamagedMemberException(damage);
+        }
+        if (suspect && passed && nowNanos - startedNanos >= PROBATION_NANOS) {
+            suspect = false;
+            lastRun.verified();
+        }
+        if (intervalNanos != 0 && nowNanos - nextStepNanos >= 0) {
+            step(nowNanos);
+        }
+        // A step is always followed by a pause, and never delays a stop.
+        return 0;
+    }
+
+    private void step(long nowNanos) {
+        Pass running = pass == null ? new Pass(wal.scrub(), store.scrub(), nowNanos) : pass;
+        pass = null;
+        try {
+            if (!running.log().isDone()) {
+                metrics.logBytes.add(running.log().step(STEP_BYTES));
+            } else {
+                metrics.storeBytes.add(running.store().step(STEP_BYTES));
+            }
+            if (running.store().isDone()) {
+                completed(running);
+            } else {
+                pass = running;
+            }
+        } catch (IOException | RuntimeException e) {
+            failed(e);
+        }
+        long now = clock.nanos();
+        long pause = Math.max(PAUSE_NANOS_MIN, Math.min((now - nowNanos) * PAUSE_FACTOR, PAUSE_NANOS_MAX));
+        nextStepNanos = now + (pass == null ? intervalNanos : pause);
+    }
+
+    private void completed(Pass complete) {
+        damage = null;
+        passed = true;
+        metrics.damaged.set(0);
+        metrics.failing.set(0);
+        metrics.passes.increment();
+        LOG.atInfo()
+                .setMessage("scrub found no damage")
+                .addKeyValue("took", Duration.ofNanos(clock.nanos() - complete.startedNanos()))
+                .log();
+    }
+
+    private void failed(Exception failure) {
+        Optional<String> found = Damage.in(failure);
+        if (found.isPresent()) {
+            damage = found.get();
+            metrics.damaged.set(1);
+        } else {
+            metrics.failing.set(1);
+        }
+        LOG.atError()
+                .setMessage(found.isPresent() ? "scrub found damage" : "scrub failed to read the files")
+                .addKeyValue("error", found.orElseGet(() -> FileFailures.text(failure)))
+                .addKeyValue("runbook", Runbook.DAMAGED_MEMBER.link())
+                .log();
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        if (intervalNanos == 0) {
+            return Long.MAX_VALUE;
+        }
+        long soon = clock.nanos() + SOON_NANOS;
+        return (damage != null || suspect) && soon - nextStepNanos < 0 ? soon : nextStepNanos;
+    }
+
+    @Override
+    public void onStop() {
+        lastRun.ended();
+    }
+}
