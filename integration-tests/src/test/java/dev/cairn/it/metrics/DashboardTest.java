@@ -113,7 +113,8 @@ class DashboardTest {
         for (String query : queries) {
             TreeSet<String> ours = labels(prometheus.query(of(query, OURS)), OURS);
             if (query.contains("cairn_")) {
-                if (ours.isEmpty()) {
+                // The series of backups exist only with their flags.
+                if (ours.isEmpty() && !query.contains("cairn_backup_")) {
                     problems.add("no series: " + query);
                 }
                 continue;

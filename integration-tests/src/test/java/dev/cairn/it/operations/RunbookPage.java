@@ -1,0 +1,35 @@
+package dev.cairn.it.operations;
+
+import dev.cairn.it.process.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * The commands of {@code docs/operations.md}.
+ *
+ * @param preamble the commands with which each shell begins
+ * @param sections the blocks of commands of each section, by its anchor
+ */
+record RunbookPage(String preamble, Map<String, List<String>> sections) {
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
+
+    static RunbookPage read() throws IOException {
+        String[] parts = Files.readString(Programs.repository().resolve("docs/operations.md"))
+                .split("\n## ", -1);
+        Map<String, List<String>> sections = new LinkedHashMap<>();
+        for (int i = 1; i < parts.length; i++) {
+            String title = parts[i].substring(0, parts[i].indexOf('\n'));
+            sections.put(title.toLowerCase(Locale.ROOT).replace(' ', '-'), blocks(parts[i]));
+        }
+        return new RunbookPage(String.join("", blocks(parts[0])), sections);
+    }
+
+    private static List<String> blocks(String text) {
+        return BLOCK.matcher(text).results().map(block -> block.group(1)).toList();
+    }
+}
