@@ -76,7 +76,7 @@ public enum Operation {
     BROWSE("cairnpb.Admin/Browse", Rule.KEYS, Rule.OPEN),
     SEARCH("cairnpb.Admin/Search", Rule.KEYS, Rule.OPEN),
     HISTORY("cairnpb.Admin/History", Rule.KEYS, Rule.OPEN),
-    QUOTA_LIST("cairnpb.Admin/QuotaList", Rule.ADMIN, Rule.OPEN),
+    QUOTA_LIST("cairnpb.Admin/QuotaList", Rule.AUTHENTICATED, Rule.OPEN),
     QUOTA_SET("cairnpb.Admin/QuotaSet", Rule.ADMIN, Rule.OPEN),
     AUDIT_TAIL("cairnpb.Admin/AuditTail", Rule.ADMIN, Rule.OPEN),
     IDENTITY("cairnpb.Admin/Identity", Rule.AUTHENTICATED, Rule.OPEN),

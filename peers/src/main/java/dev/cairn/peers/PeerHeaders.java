@@ -33,7 +33,7 @@ final class PeerHeaders {
         presentDirectories(headers, host);
         headers.set(FROM, Long.toHexString(config.localId()));
         headers.set(VERSION, config.version());
-        headers.set(QUOTAS, "2");
+        headers.set(QUOTAS, "3");
         headers.set(MIN_CLUSTER_VERSION, config.minClusterVersion());
         headers.set(CLUSTER_ID, Long.toHexString(config.clusterId()));
         if (!config.localUrls().isEmpty()) {
@@ -71,7 +71,8 @@ final class PeerHeaders {
         return switch (headers.get(QUOTAS, "")) {
             case "" -> QuotaSupport.NONE;
             case "1" -> QuotaSupport.ENFORCES;
-            default -> QuotaSupport.RESUMES;
+            case "2" -> QuotaSupport.RESUMES;
+            default -> QuotaSupport.EXTENDED;
         };
     }
 

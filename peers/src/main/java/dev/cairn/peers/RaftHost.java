@@ -19,14 +19,16 @@ public interface RaftHost {
      */
     boolean process(Message message);
 
-    /** What a member does with the quotas of prefixes. */
+    /** What a member does with the quotas of prefixes, from the least to the most. */
     enum QuotaSupport {
         /** Ignores them, and stops at an entry that changes one: etcd, or a release of Cairn without quotas. */
         NONE,
         /** Enforces them, but does not know suspended ones. */
         ENFORCES,
         /** Also drops a suspended quota when an entry sets it. */
-        RESUMES
+        RESUMES,
+        /** Also enforces margins and limits on history. */
+        EXTENDED
     }
 
     /** A member of this cluster has begun a request, and has said whether it enforces the quotas of prefixes. */

@@ -168,8 +168,9 @@ final class Administrator {
                     .setPrefix(ByteString.copyFromUtf8(random.nextBoolean() ? "" : SimClient.ALL_KEYS))
                     .setMaxKeys(random.nextInt(5))
                     .setMaxBytes(random.nextInt(2) * random.nextInt(100))
+                    .setMaxHistoryBytes(random.nextInt(4) == 0 ? random.nextInt(2000) : 0)
                     .build();
-            propose(QuotaEntry.of(quota), ROOT, done -> limit());
+            propose(random.nextInt(4) == 0 ? QuotaEntry.addingMargins() : QuotaEntry.of(quota), ROOT, done -> limit());
         });
     }
 

@@ -1,5 +1,8 @@
 package dev.cairn.it.cluster;
 
+import java.net.http.HttpResponse;
+import java.net.http.HttpRequest;
+import java.net.http.HttpClient;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -91,6 +94,90 @@ class PrefixQuotaTest {
                     .containsPattern("/team/ +│ +2 │ +1 │ +2 │ +18 B");
             restored.kill();
             assertThat(Etcdutl.ours("export", data).err()).contains("quota delete");
+        }
+    }
+
+    /** One member gets the quota and the history by a snapshot, and one counts them again after a crash. */
+    @Test
+    void shouldLimitHistoryAndGrantAMarginAlikeOnAllMembers() {
+        try (Group group =
+                Group.found(directory, List.of("--snapshot-catchup-entries=1"), Group.ours(), Group.ours(), Group.ours())) {
+            group.makeLeader(0);
+            group.client(0).put("/team/pod", "x".repeat(991), 0);
+            assertThat(utl(group.member(0), "quota set /team/ --max-bytes=1kB").err())
+                    .contains("without --max-history-bytes");
+            group.member(2).kill();
+            assertThat(utl(group.member(1), "quota set /team/ --max-bytes=1kB --max-history-bytes=3kB")
+                            .err())
+                    .isEmpty();
+            assertThat(group.ctl(0, "put", "/team/new", "1").err()).contains(EXCEEDED + "1000 bytes");
+            for (int i = 0; i < 3; i++) {
+                group.client(0).put("/team/pod", "x".repeat(1031), 0);
+            }
+            group.member(1).kill();
+            group.start(1, 2);
+
+            for (int member = 0; member < 3; member++) {
+                assertThat(group.ctl(member, "put", "/team/pod", "1").err())
+                        .contains(EXCEEDED + "3000 bytes of history");
+            }
+            assertThat(group.member(2).log()).contains("applied snapshot");
+            group.ctl(0, "compact", "3").success();
+            group.ctl(2, "put", "/team/pod", "1").success();
+            group.awaitEqualStores();
+            for (int member = 0; member < 3; member++) {
+                assertThat(utl(group.member(member), "quota list -w json").success())
+                        .contains("\"margin_bytes\":8192,\"history_bytes\":3120,");
+            }
+        }
+    }
+
+    @Test
+    void shouldShowAQuotaOnlyToThoseWhoMayReadItsPrefix() throws Exception {
+        List<String> flags = List.of("--accounting-prefixes=/team/", "--bcrypt-cost=4");
+        try (Group group = Group.found(directory, flags, Group.ours())) {
+            ServerProcess member = group.member(0);
+            utl(member, "quota set /team/ --max-keys=1").success();
+            utl(member, "quota set /hidden/ --max-keys=1").success();
+            member.await("all quotas", Group.LIMIT, () -> metrics(member).contains("/hidden/"));
+            for (String command : List.of(
+                    "user add root:pw",
+                    "user add ada:pw",
+                    "role add team",
+                    "role grant-permission team read /team/ --prefix",
+                    "user grant-role ada team",
+                    "auth enable")) {
+                group.ctl(0, command.split(" ")).success();
+            }
+
+            member.await("fewer quotas", Group.LIMIT, () -> !metrics(member).contains("/hidden/"));
+            assertThat(metrics(member)).contains("cairn_quota_limit{prefix=\"/team/\",resource=\"keys\"} 1");
+            assertThat(utl(member, "quota list --user=ada:pw").success())
+                    .contains("/team/")
+                    .doesNotContain("/hidden/");
+            assertThat(utl(member, "quota list --user=root:pw").success()).contains("/team/", "/hidden/");
+            assertThat(utl(member, "quota list").exit()).isNotZero();
+        }
+    }
+
+    @Test
+    void shouldRefuseAV2WriteWithoutLeavingItsLease() throws Exception {
+        try (Group group = Group.found(directory, Group.ours())) {
+            ServerProcess member = group.member(0);
+            utl(member, "quota set /_cairn/v2/keys/team/ --max-bytes=1").success();
+
+            HttpResponse<String> refused = HttpClient.newHttpClient()
+                    .send(
+                            HttpRequest.newBuilder(URI.create(member.clientUrl() + "/v2/keys/team/a?value=1&ttl=600"))
+                                    .PUT(HttpRequest.BodyPublishers.noBody())
+                                    .build(),
+                            HttpResponse.BodyHandlers.ofString());
+
+            assertThat(refused.statusCode()).isEqualTo(403);
+            assertThat(refused.body()).contains("\"errorCode\":111", "the limit is 1 bytes");
+            member.await("the revocation", Group.LIMIT, () -> group.ctl(0, "lease", "list")
+                    .success()
+                    .contains("found 0 leases"));
         }
     }
 

@@ -22,11 +22,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits on the live keys under a prefix, and on the bytes of those keys and their values. Confined to the apply loop,
- * except for {@link #list}, {@link #suspended} and {@link #isEmpty}.
+ * Limits on the live keys under a prefix, on the bytes of those keys and their values, and on their history. Confined to
+ * the apply loop, except for {@link #list}, {@link #suspended}, {@link #isEmpty} and {@link #hasExtended}.
  *
  * <p>Only the limits are stored, as {@link QuotaRows}, so snapshots and backups carry them. The usage
- * is counted when a quota is set or loaded, and follows each write. Both depend on the log alone, so all members refuse
+ * is counted when a quota is set or loaded, and follows each write and compaction. Both depend on the log alone, so all members refuse
  * the same writes.
  */
 public final class PrefixQuotas {
@@ -41,12 +41,17 @@ public final class PrefixQuotas {
     /** Replaced as a whole. */
     private volatile List<PrefixQuota> suspended = List.of();
 
+    private volatile boolean hasExtended;
+
     /** A quota and its usage. */
     static final class Account {
         final KeyRange range;
         volatile PrefixQuota quota;
         final AtomicLong keys = new AtomicLong();
         final AtomicLong bytes = new AtomicLong();
+
+        /** Null unless the quota limits history. */
+        volatile @Nullable HistoryCounter history;
 
         /** The quota with the longest prefix that this one's begins with. */
         @Nullable
@@ -58,11 +63,10 @@ public final class PrefixQuotas {
         }
 
         private QuotaUsage usage() {
-            return QuotaUsage.newBuilder()
-                    .setQuota(quota)
-                    .setKeys(keys.get())
-                    .setBytes(bytes.get())
-                    .build();
+            QuotaUsage.Builder usage =
+                    QuotaUsage.newBuilder().setQuota(quota).setKeys(keys.get()).setBytes(bytes.get());
+            HistoryCounter counter = history;
+            return (counter == null ? usage : usage.setHistoryBytes(counter.bytes())).build();
         }
     }
 
@@ -75,6 +79,11 @@ public final class PrefixQuotas {
         return accounts.isEmpty();
     }
 
+    /** Whether a quota in force is {@linkplain QuotaRules extended}. */
+    public boolean hasExtended() {
+        return hasExtended;
+    }
+
     /** In the order of the prefixes. */
     public List<QuotaUsage> list() {
         return accounts.values().stream().map(Account::usage).toList();
@@ -85,18 +94,15 @@ public final class PrefixQuotas {
         return suspended;
     }
 
-    /** Whether setting this quota deletes that of its prefix. */
-    public static boolean isDeletion(PrefixQuota quota) {
-        return (quota.getMaxKeys() | quota.getMaxBytes() | quota.getSoftKeys() | quota.getSoftBytes()) == 0;
-    }
-
     public void restore(Tables tables) {
         NavigableMap<ByteString, Account> loaded = new TreeMap<>(KeyRange.KEY_ORDER);
         List<PrefixQuota> waiting = new ArrayList<>();
         tables.forEach(Table.CLUSTER, (row, value) -> {
             if (row.startsWith(QuotaRows.IN_FORCE)) {
                 PrefixQuota quota = parse(row, value);
-                loaded.put(quota.getPrefix(), counted(quota));
+                Account account = counted(quota);
+                limit(account, quota);
+                loaded.put(quota.getPrefix(), account);
             } else if (row.startsWith(QuotaRows.SUSPENDED)) {
                 waiting.add(parse(row, value));
             }
@@ -109,7 +115,7 @@ public final class PrefixQuotas {
 
     private PrefixQuota parse(ByteString row, ByteString value) {
         try {
-            return PrefixQuota.parseFrom(value);
+            return QuotaRows.decode(value);
         } catch (InvalidProtocolBufferException e) {
             throw state.failure().damaged("invalid row " + KeyText.of(row) + " in bucket cluster");
         }
@@ -132,7 +138,7 @@ public final class PrefixQuotas {
     private QuotaUsage replace(PrefixQuota quota, Tables tables) throws KvException {
         ByteString row = QuotaRows.IN_FORCE.concat(quota.getPrefix());
         NavigableMap<ByteString, Account> changed = new TreeMap<>(accounts);
-        if (isDeletion(quota)) {
+        if (QuotaRules.isDeletion(quota)) {
             Account removed = changed.remove(quota.getPrefix());
             tables.delete(Table.CLUSTER, row);
             publish(changed);
@@ -142,10 +148,39 @@ public final class PrefixQuotas {
             throw new KvException(KvException.Reason.QUOTA_EXCEEDED, "a cluster has at most " + QUOTAS_MAX + " quotas");
         }
         Account account = changed.computeIfAbsent(quota.getPrefix(), prefix -> counted(quota));
-        account.quota = quota;
-        tables.put(Table.CLUSTER, row, quota.toByteString());
+        save(account, quota, tables);
         publish(changed);
         return account.usage();
+    }
+
+    /** Gives a margin to each quota in force that was set without one. */
+    public void addMargins(Tables tables) {
+        for (Account account : accounts.values()) {
+            if (QuotaRules.lacksMargin(account.quota)) {
+                save(account, QuotaRules.withMargin(account.quota), tables);
+            }
+        }
+        publish(accounts);
+    }
+
+    private void save(Account account, PrefixQuota quota, Tables tables) {
+        limit(account, QuotaRules.startingAt(quota, account.bytes.get()));
+        tables.put(Table.CLUSTER, QuotaRows.IN_FORCE.concat(quota.getPrefix()), QuotaRows.encode(account.quota));
+    }
+
+    private void limit(Account account, PrefixQuota quota) {
+        if (quota.getMaxHistoryBytes() == 0) {
+            account.history = null;
+        } else if (account.history == null) {
+            HistoryCounter counter = new HistoryCounter();
+            ReplacedVersions.Sink sink = (key, revision, bytes) -> counter.add(revision, bytes);
+            try (ReadView view = state.open()) {
+                new ReplacedVersions(view, account.range, state.compacted(), state.current(), sink)
+                        .byKey(view, Long.MAX_VALUE);
+            }
+            account.history = counter;
+        }
+        account.quota = quota;
     }
 
     /** Reads the index only. */
@@ -168,6 +203,7 @@ public final class PrefixQuotas {
             account.enclosing = covering(before, account.quota.getPrefix());
             before = account;
         }
+        hasExtended = next.values().stream().anyMatch(account -> QuotaRules.isExtended(account.quota));
         accounts = next;
     }
 
@@ -202,6 +238,32 @@ public final class PrefixQuotas {
         for (Account account = first; account != null; account = account.enclosing) {
             account.keys.addAndGet(Long.signum(after) - Long.signum(before));
             account.bytes.addAndGet(after - before);
+        }
+        addHistory(first, state.current() + 1, ReplacedVersions.bytesOf(key, before, value == null));
+    }
+
+    private static void addHistory(@Nullable Account innermost, long revision, long bytes) {
+        for (Account account = innermost; account != null; account = account.enclosing) {
+            HistoryCounter counter = account.history;
+            if (counter != null) {
+                counter.add(revision, bytes);
+            }
+        }
+    }
+
+    /** Takes the history up to the revision off the counters. Call while its records can still be read. */
+    public void beforeCompaction(long revision) {
+        boolean splitsBlock = false;
+        for (Account account : accounts.values()) {
+            HistoryCounter counter = account.history;
+            splitsBlock |= counter != null && counter.dropBlocksBefore(revision);
+        }
+        if (splitsBlock) {
+            long after = Math.max(state.compacted(), HistoryCounter.blockOf(revision) - 1);
+            ReplacedVersions.Sink sink = (key, at, bytes) -> addHistory(innermost(key), at, -bytes);
+            try (ReadView view = state.open()) {
+                new ReplacedVersions(view, KeyRange.ofPrefix(ByteString.EMPTY), after, revision, sink).byRevision(view);
+            }
         }
     }
 

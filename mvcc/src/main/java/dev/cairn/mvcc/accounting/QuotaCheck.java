@@ -19,9 +19,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides before the first write whether a request keeps its {@link PrefixQuotas}. It is refused if its net effect
  * raises a figure and leaves it above the limit. So deletions pass, and so does whatever shrinks a prefix that is over
- * its quota. Confined to the apply loop.
+ * its quota. A request that creates no key may also use the margin. Confined to the apply loop.
+ *
+ * <p>Only a compaction shrinks history. Once that has reached its limit, every put is refused, also that of a new key,
+ * whose deletion would add more. So history exceeds its limit only by what the keys that are live then can add.
  */
 public final class QuotaCheck {
+    /** How the reason for each refusal begins. */
+    public static final String REFUSAL = "quota of prefix";
+
     private final PrefixQuotas quotas;
     private final ReadView view;
 
@@ -33,6 +39,7 @@ public final class QuotaCheck {
     private static final class Growth {
         long keys;
         long bytes;
+        boolean creates;
     }
 
     private QuotaCheck(PrefixQuotas quotas, ReadView view) {
@@ -52,11 +59,8 @@ public final class QuotaCheck {
     /** Spares most puts a second lookup of their key. */
     private static boolean mayExceed(PrefixQuotas quotas, PutRequest put) {
         for (var account = quotas.innermost(put.getKey()); account != null; account = account.enclosing) {
-            if (exceededLimit(
-                            account,
-                            1,
-                            (long) put.getKey().size() + put.getValue().size())
-                    != null) {
+            long bytes = (long) put.getKey().size() + put.getValue().size();
+            if (isHistoryFull(account) || exceededLimit(account, 1, bytes, true) != null) {
                 return true;
             }
         }
@@ -67,12 +71,14 @@ public final class QuotaCheck {
     public static void ofOperations(PrefixQuotas quotas, ReadView view, List<RequestOp> operations) throws KvException {
         if (!quotas.isEmpty()) {
             QuotaCheck check = new QuotaCheck(quotas, view);
-            operations.forEach(check::add);
+            for (RequestOp operation : operations) {
+                check.add(operation);
+            }
             check.decide();
         }
     }
 
-    private void add(RequestOp operation) {
+    private void add(RequestOp operation) throws KvException {
         if (operation.hasRequestDeleteRange()) {
             DeleteRangeRequest delete = operation.getRequestDeleteRange();
             KeyRange range = KeyRange.of(delete.getKey(), delete.getRangeEnd());
@@ -81,6 +87,7 @@ public final class QuotaCheck {
         } else if (operation.hasRequestPut()
                 && quotas.innermost(operation.getRequestPut().getKey()) != null) {
             PutRequest put = operation.getRequestPut();
+            checkHistory(put.getKey());
             if (put.getIgnoreValue()) {
                 puts.computeIfAbsent(put.getKey(), this::bytesBefore);
             } else {
@@ -89,6 +96,25 @@ public final class QuotaCheck {
                         (long) put.getKey().size() + put.getValue().size());
             }
         }
+    }
+
+    private void checkHistory(ByteString key) throws KvException {
+        for (var account = quotas.innermost(key); account != null; account = account.enclosing) {
+            if (isHistoryFull(account)) {
+                throw refusal(account, account.quota.getMaxHistoryBytes() + " bytes of history; a compaction makes room");
+            }
+        }
+    }
+
+    private static boolean isHistoryFull(PrefixQuotas.Account account) {
+        HistoryCounter history = account.history;
+        return history != null && history.bytes() >= account.quota.getMaxHistoryBytes();
+    }
+
+    private static KvException refusal(PrefixQuotas.Account account, String limit) {
+        return new KvException(
+                KvException.Reason.QUOTA_EXCEEDED,
+                REFUSAL + " \"" + KeyText.of(account.quota.getPrefix()) + "\" exceeded: the limit is " + limit);
     }
 
     private long bytesBefore(ByteString key) {
@@ -103,23 +129,21 @@ public final class QuotaCheck {
                 Growth growth = growths.computeIfAbsent(account, absent -> new Growth());
                 growth.keys += 1 - Long.signum(before);
                 growth.bytes += after - before;
+                growth.creates |= before == 0;
             }
         });
         for (Map.Entry<PrefixQuotas.Account, Growth> entry : growths.entrySet()) {
             PrefixQuotas.Account account = entry.getKey();
             String limit = exceededAfterDeletions(account, entry.getValue());
             if (limit != null) {
-                throw new KvException(
-                        KvException.Reason.QUOTA_EXCEEDED,
-                        "quota of prefix \"" + KeyText.of(account.quota.getPrefix()) + "\" exceeded: the limit is "
-                                + limit);
+                throw refusal(account, limit);
             }
         }
     }
 
     /** Visits deleted keys only until they have made enough room. */
     private @Nullable String exceededAfterDeletions(PrefixQuotas.Account account, Growth growth) {
-        String limit = exceededLimit(account, growth.keys, growth.bytes);
+        String limit = exceededLimit(account, growth.keys, growth.bytes, growth.creates);
         for (int i = 0; i < deletions.size() && limit != null; i++) {
             try (RangeCursor cursor = view.range(deletions.get(i).intersect(account.range), Long.MAX_VALUE - 1)) {
                 while (limit != null && cursor.next()) {
@@ -128,7 +152,7 @@ public final class QuotaCheck {
                             && deletions.subList(0, i).stream().noneMatch(earlier -> earlier.contains(key))) {
                         growth.keys--;
                         growth.bytes -= (long) key.size() + cursor.valueBytes(key);
-                        limit = exceededLimit(account, growth.keys, growth.bytes);
+                        limit = exceededLimit(account, growth.keys, growth.bytes, growth.creates);
                     }
                 }
             }
@@ -136,12 +160,15 @@ public final class QuotaCheck {
         return limit;
     }
 
-    private static @Nullable String exceededLimit(PrefixQuotas.Account account, long moreKeys, long moreBytes) {
+    private static @Nullable String exceededLimit(PrefixQuotas.Account account, long moreKeys, long moreBytes, boolean creates) {
         PrefixQuota quota = account.quota;
         if (exceeds(account.keys.get(), moreKeys, quota.getMaxKeys())) {
             return quota.getMaxKeys() + " keys";
         }
-        return exceeds(account.bytes.get(), moreBytes, quota.getMaxBytes()) ? quota.getMaxBytes() + " bytes" : null;
+        long used = account.bytes.get();
+        boolean fits = !exceeds(used, moreBytes, quota.getMaxBytes())
+                || (!creates && QuotaRules.fitsMargin(quota, used, moreBytes));
+        return fits ? null : quota.getMaxBytes() + " bytes";
     }
 
     private static boolean exceeds(long used, long more, long limit) {

@@ -1,9 +1,11 @@
 package dev.cairn.mvcc.accounting;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.proto.cairnpb.PrefixQuota;
 
 /**
- * The keys of quotas in the bucket {@code cluster}. Each value is a {@code PrefixQuota}. Stateless.
+ * The rows of quotas in the bucket {@code cluster}. Stateless.
  *
  * <pre>
  * cairn/quota/PREFIX             in force: an entry of this cluster's log has set it
@@ -11,15 +13,30 @@ import com.google.protobuf.ByteString;
  * </pre>
  *
  * <p>A quota in force sorts before the suspended one of its prefix, and takes precedence over it.
+ *
+ * <p>Each value is a {@code PrefixQuota}, after a zero byte if it is {@linkplain QuotaRules extended}. No message begins
+ * with that byte, so an earlier release refuses such a store, and does not decide its writes by other rules.
  */
 public final class QuotaRows {
     static final ByteString IN_FORCE = ByteString.copyFromUtf8("cairn/quota/");
     static final ByteString SUSPENDED = ByteString.copyFromUtf8("cairn/suspended-quota/");
+
+    private static final ByteString EXTENDED = ByteString.copyFrom(new byte[1]);
 
     private QuotaRows() {}
 
     /** The key under which a quota in force is suspended. Any other key is returned as it is. */
     public static ByteString suspend(ByteString key) {
         return key.startsWith(IN_FORCE) ? SUSPENDED.concat(key.substring(IN_FORCE.size())) : key;
+    }
+
+    static ByteString encode(PrefixQuota quota) {
+        return QuotaRules.isExtended(quota) ? EXTENDED.concat(quota.toByteString()) : quota.toByteString();
+    }
+
+    static PrefixQuota decode(ByteString value) throws InvalidProtocolBufferException {
+        return value.startsWith(EXTENDED)
+                ? PrefixQuota.parseFrom(value.substring(EXTENDED.size()))
+                : QuotaRules.basic(PrefixQuota.parseFrom(value));
     }
 }

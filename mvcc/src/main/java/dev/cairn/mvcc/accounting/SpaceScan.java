@@ -15,9 +15,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out which keys take the space of the store at one revision. Reads the index of a range, and all records since
- * the last compaction, in short transactions. The result does not depend on how far this member has removed compacted
- * records. Confined to one thread.
+ * Finds out which keys take the space of the store at one revision. Reads the index of a range, and the versions of its
+ * keys since the last compaction, in short transactions. Confined to one thread.
  */
 public final class SpaceScan {
     private static final int STEP_RECORDS = 2000;
@@ -47,12 +46,17 @@ public final class SpaceScan {
         this.revision = state.current();
     }
 
-    /** Returns the revision. All up to it must have been flushed. */
+    /** Returns the revision. */
     public long run() throws KvException {
         for (ByteString next = range.start(); next != null; next = visitKeys(next)) {
             visitor.afterStep();
         }
-        for (Revision next = new Revision(compacted + 1, 0); next != null; next = visitRecords(next)) {
+        ReplacedVersions history;
+        try (ReadView view = open()) {
+            history = new ReplacedVersions(
+                    view, range, compacted, revision, (key, at, bytes) -> visitor.history(key, bytes));
+        }
+        while (!visitVersions(history)) {
             visitor.afterStep();
         }
         return revision;
@@ -72,35 +76,9 @@ public final class SpaceScan {
         }
     }
 
-    private @Nullable Revision visitRecords(Revision from) throws KvException {
-        try (ReadView view = open();
-                Cursor cursor = view.txn().cursor(Layout.REV)) {
-            boolean found = cursor.seek(Layout.revisionKey(from));
-            for (int count = 0; found; count++, found = cursor.next()) {
-                Revision at = Layout.revisionAt(cursor.key(), 0);
-                if (at.main() > revision) {
-                    break;
-                }
-                if (count == STEP_RECORDS) {
-                    return at;
-                }
-                visitRecord(view, at, cursor.value());
-            }
-            return null;
-        }
-    }
-
-    private void visitRecord(ReadView view, Revision at, ByteBuffer encoded) {
-        Revision previous = RevisionRecord.previousOf(encoded);
-        if (previous == null || RevisionRecord.isPreviousTombstone(encoded)) {
-            return;
-        }
-        RevisionRecord record = RevisionRecord.decode(at, encoded);
-        ByteString key = record.fields().key();
-        if (range.contains(key)) {
-            KeyState replaced = RevisionRecord.decode(previous, view.chained(previous, record.id()))
-                    .state(previous);
-            visitor.history(key, PrefixQuotas.liveBytes(view, key, replaced) + (record.tombstone() ? key.size() : 0));
+    private boolean visitVersions(ReplacedVersions history) throws KvException {
+        try (ReadView view = open()) {
+            return history.byKey(view, STEP_RECORDS);
         }
     }
 

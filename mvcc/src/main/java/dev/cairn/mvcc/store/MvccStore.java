@@ -370,14 +370,12 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     }
 
     /**
-     * Runs a {@link SpaceScan} at the current revision, and returns that revision. Flushes first.
+     * Runs a {@link SpaceScan} at the current revision, and returns that revision.
      *
      * @throws KvException COMPACTED if a compaction came in between
      */
     public long scanSpace(KeyRange range, SpaceScan.Visitor visitor) throws KvException {
-        SpaceScan scan = new SpaceScan(state, range, visitor);
-        flusher.flush();
-        return scan.run();
+        return new SpaceScan(state, range, visitor).run();
     }
 
     /** The keys that were put or deleted lately. */
@@ -609,6 +607,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         if (revision > state.current()) {
             throw new KvException(KvException.Reason.FUTURE_REVISION);
         }
+        accounting.quotas().beforeCompaction(revision);
         tables.put(Table.META, Layout.META_SCHEDULED_COMPACTION, Layout.compaction(revision));
         compactor.request(revision, compacted, whenRemoved);
         state.compact(revision);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Goal: quotas, space scans, listed keys and histories agree with a plain map. Method: seeded transactions on few keys,
- * with flushes, compactions and restarts in between.
+ * with flushes, compactions and restarts in between. The map knows nothing of flushes and of removed records.
  */
 @Timeout(120)
 class PrefixAccountingTest {
@@ -112,10 +112,15 @@ class PrefixAccountingTest {
                 .setPrefix(key(0))
                 .setMaxKeys(random.nextInt(2) * random.nextInt(8))
                 .setMaxBytes(random.nextInt(2) * random.nextInt(40_000))
+                .setMaxHistoryBytes(random.nextInt(2) * random.nextInt(300_000))
                 .build();
-        store.setQuota(quota);
-        quotas.put(quota.getPrefix(), quota);
-        quotas.values().removeIf(PrefixQuotas::isDeletion);
+        QuotaUsage set = store.setQuota(random.nextBoolean() ? quota : QuotaRules.withMargin(quota));
+        quotas.put(
+                quota.getPrefix(),
+                quota.toBuilder()
+                        .setMarginBytes(set.getQuota().getMarginBytes())
+                        .build());
+        quotas.values().removeIf(QuotaRules::isDeletion);
     }
 
     private void compact() throws KvException {
@@ -152,7 +157,7 @@ class PrefixAccountingTest {
             }
         }
         boolean permitted = quotas.values().stream()
-                .allMatch(quota -> keeps(quota, under(live, quota.getPrefix()), under(after, quota.getPrefix())));
+                .allMatch(quota -> keeps(quota, after, txnChanges));
         assertThat(execute(txn.build())).as("seed %s", seed).isEqualTo(permitted);
         if (permitted) {
             live = after;
@@ -176,9 +181,26 @@ class PrefixAccountingTest {
         }
     }
 
-    private static boolean keeps(PrefixQuota quota, Map<ByteString, Integer> before, Map<ByteString, Integer> after) {
+    private boolean keeps(PrefixQuota quota, NavigableMap<ByteString, Integer> all, List<Change> txnChanges) {
+        Map<ByteString, Integer> before = under(live, quota.getPrefix());
+        Map<ByteString, Integer> after = under(all, quota.getPrefix());
+        boolean puts = txnChanges.stream()
+                .anyMatch(change -> !change.deleted() && change.key().startsWith(quota.getPrefix()));
+        boolean withinMargin = quota.getMarginBytes() > 0
+                && before.keySet().containsAll(after.keySet())
+                && 16 * (bytes(after) - bytes(before)) <= quota.getMaxBytes() + quota.getMarginBytes() - bytes(before);
         return (quota.getMaxKeys() == 0 || after.size() <= Math.max(before.size(), quota.getMaxKeys()))
-                && (quota.getMaxBytes() == 0 || bytes(after) <= Math.max(bytes(before), quota.getMaxBytes()));
+                && (quota.getMaxBytes() == 0
+                        || bytes(after) <= Math.max(bytes(before), quota.getMaxBytes())
+                        || withinMargin)
+                && (quota.getMaxHistoryBytes() == 0 || !puts || history(quota.getPrefix()) < quota.getMaxHistoryBytes());
+    }
+
+    private long history(ByteString prefix) {
+        return changes.stream()
+                .filter(change -> change.revision() > store.compactedRevision() && change.key().startsWith(prefix))
+                .mapToLong(Change::historyBytes)
+                .sum();
     }
 
     private static Map<ByteString, Integer> under(NavigableMap<ByteString, Integer> all, ByteString prefix) {
@@ -199,8 +221,10 @@ class PrefixAccountingTest {
                 .map(quota -> QuotaUsage.newBuilder()
                         .setQuota(quota)
                         .setKeys(under(live, quota.getPrefix()).size())
-                        .setBytes(bytes(under(live, quota.getPrefix())))
-                        .build())
+                        .setBytes(bytes(under(live, quota.getPrefix()))))
+                .map(usage -> usage.getQuota().getMaxHistoryBytes() == 0
+                        ? usage.build()
+                        : usage.setHistoryBytes(history(usage.getQuota().getPrefix())).build())
                 .toList();
         assertThat(store.quotas().list()).as("seed %s", seed).isEqualTo(expected);
     }
@@ -248,10 +272,6 @@ class PrefixAccountingTest {
                 counted[1] += bytes;
             }
         });
-        long history = changes.stream()
-                .filter(change -> change.key().startsWith(prefix) && change.revision() > store.compactedRevision())
-                .mapToLong(Change::historyBytes)
-                .sum();
-        assertThat(counted).as("seed %s", seed).containsExactly(bytes(under(live, prefix)), history);
+        assertThat(counted).as("seed %s", seed).containsExactly(bytes(under(live, prefix)), history(prefix));
     }
 }

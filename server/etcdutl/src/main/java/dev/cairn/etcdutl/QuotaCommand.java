@@ -1,5 +1,6 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.KeyText;
@@ -23,12 +24,12 @@ import picocli.CommandLine.Parameters;
 /** {@code etcdutl quota}: sets, lists and deletes the quotas of prefixes. */
 @Command(
         name = "quota",
-        description = "Limits the keys and bytes of prefixes in a running cluster.",
+        description = "Limits the keys, bytes and history of prefixes in a running cluster.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class QuotaCommand {
     private static final List<String> TITLES =
-            List.of("PREFIX", "KEYS", "SOFT KEYS", "MAX KEYS", "BYTES", "SOFT BYTES", "MAX BYTES");
+            List.of("PREFIX", "KEYS", "SOFT KEYS", "MAX KEYS", "BYTES", "SOFT BYTES", "MAX BYTES", "MARGIN", "HISTORY", "MAX HISTORY");
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,18}(?:\\.[0-9]+)?) ?(?:([KMGT])(I?))?B?");
 
     @CommandLine.Spec
@@ -70,7 +71,13 @@ final class QuotaCommand {
                             paramLabel = "SIZE",
                             converter = Size.class,
                             description = "Warn of more bytes.")
-                    long softBytes)
+                    long softBytes,
+            @Option(
+                            names = "--max-history-bytes",
+                            paramLabel = "SIZE",
+                            converter = Size.class,
+                            description = "Refuse puts from this much history on, until a compaction.")
+                    long maxHistoryBytes)
             throws Exception {
         boolean json = Main.of(spec).output().choosesJson();
         PrefixQuota quota = PrefixQuota.newBuilder()
@@ -79,12 +86,25 @@ final class QuotaCommand {
                 .setMaxBytes(maxBytes)
                 .setSoftKeys(softKeys)
                 .setSoftBytes(softBytes)
+                .setMaxHistoryBytes(maxHistoryBytes)
                 .build();
-        if (PrefixQuotas.isDeletion(quota)) {
+        if (QuotaRules.isDeletion(quota)) {
             throw new CommandException("a quota needs at least one limit above 0", CommandException.BAD_ARGUMENTS);
         }
         QuotaUsage usage = cluster.call(admin -> admin.quotaSet(quota));
+        if (maxHistoryBytes > 0 && !usage.hasHistoryBytes()) {
+            throw new CommandException(
+                    "the member has set the quota without --max-history-bytes, which its release does not know;"
+                            + " upgrade all members, and set the quota again",
+                    CommandException.FAILURE);
+        }
         print(List.of(usage), json);
+        if (maxHistoryBytes == 0) {
+            spec.commandLine()
+                    .getErr()
+                    .println("Warning: without --max-history-bytes, rewriting the keys of this prefix can fill the"
+                            + " store and stop the writes of all clients.");
+        }
     }
 
     @Command(description = "Prints the quotas and their usage.", mixinStandardHelpOptions = true)
@@ -127,7 +147,10 @@ final class QuotaCommand {
                 limit(quota.getMaxKeys(), Long::toString),
                 HumanBytes.text(usage.getBytes()),
                 limit(quota.getSoftBytes(), HumanBytes::text),
-                limit(quota.getMaxBytes(), HumanBytes::text));
+                limit(quota.getMaxBytes(), HumanBytes::text),
+                limit(quota.getMarginBytes(), HumanBytes::text),
+                usage.hasHistoryBytes() ? HumanBytes.text(usage.getHistoryBytes()) : "-",
+                limit(quota.getMaxHistoryBytes(), HumanBytes::text));
     }
 
     private static String limit(long limit, LongFunction<String> format) {
@@ -143,6 +166,11 @@ final class QuotaCommand {
         json.field("bytes", usage.getBytes());
         json.field("soft_bytes", usage.getQuota().getSoftBytes());
         json.field("max_bytes", usage.getQuota().getMaxBytes());
+        json.field("margin_bytes", usage.getQuota().getMarginBytes());
+        if (usage.hasHistoryBytes()) {
+            json.field("history_bytes", usage.getHistoryBytes());
+        }
+        json.field("max_history_bytes", usage.getQuota().getMaxHistoryBytes());
         json.endObject();
     }
 }

@@ -82,7 +82,7 @@ final class Administration implements AutoCloseable {
         timeline = observer.timeline();
         host = new HostVitals(config, pages);
         backupIntervalSeconds = config.backups().map(each -> each.interval().toSeconds()).orElse(0L);
-        monitor = new PrefixMonitor(core.stateMachine().store(), config.accountingPrefixes(), metrics.prefixes, scans);
+        monitor = new PrefixMonitor(core.stateMachine().store(), config.accountingPrefixes(), core.accessControl().access()::isOn, metrics.prefixes, scans);
         reports = new PeerReports(core.replication().cluster(), peers.client(), this::reportWithParts);
         quotas = new QuotaResumption(
                 core.stateMachine().store().quotas(),
@@ -130,6 +130,7 @@ final class Administration implements AutoCloseable {
                 .setId(core.replication().cluster().identity().memberId())
                 .setRelease(Release.ownVersion())
                 .setVersion(EtcdVersion.SERVER)
+                .setExtendedQuotas(true)
                 .setAppliedIndex(core.replication().status().appliedIndex())
                 .setDbBytes(core.stateMachine().store().totalSize())
                 .setDbBytesInUse(core.stateMachine().store().sizeInUse())

@@ -699,7 +699,7 @@ public final class EtcdServer implements AutoCloseable {
                     cluster,
                     inbox,
                     new SnapshotExchange(outgoing, incoming),
-                    () -> !state.store().quotas().isEmpty(),
+                    state.store().quotas(),
                     new DirectoryGuard(config, directoryIds, cluster::view, inbox, this::wakeHouse, Runnable::run));
         }
 

@@ -94,11 +94,22 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         Context context = Context.current();
         if (fits(request.getPrefix(), PrefixQuotas.PREFIX_BYTES_MAX, call)
                 && fits(request.getSeparator(), TEXT_BYTES_MAX, call)) {
+            KeyRange range = KeyRange.ofPrefix(request.getPrefix());
+            Runnable scan = context.wrap(() -> read(
+                    Operation.USAGE,
+                    range,
+                    scans,
+                    () -> UsageReport.of(store, request, context::isCancelled),
+                    call,
+                    usage -> Calls.answer(call, usage)));
+            // A small prefix does not wait for the scans of large ones.
             read(
                     Operation.USAGE,
-                    KeyRange.ofPrefix(request.getPrefix()),
-                    () -> UsageReport.of(store, request, context::isCancelled),
-                    call);
+                    range,
+                    pages,
+                    () -> UsageReport.ifSmall(store, request),
+                    call,
+                    small -> small.ifPresentOrElse(usage -> Calls.answer(call, usage), scan));
         }
     }
 
@@ -133,6 +144,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         read(
                 Operation.HISTORY,
                 KeyRange.single(request.getKey()),
+                pages,
                 () -> KeyExplorer.history(store, request.getKey()),
                 call,
                 history -> {
@@ -163,12 +175,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
 
     /** Reads if the caller may read the whole range, and still may afterwards. */
-    private <R> void read(Operation operation, KeyRange range, Read<R> read, StreamObserver<R> call, Consumer<R> then) {
-        RangeRequest keys = RangeRequest.newBuilder()
-                .setKey(range.start())
-                .setRangeEnd(range.isSingle() ? ByteString.EMPTY : range.rangeEnd())
-                .build();
-        Consumer<AuthInfo> permitted = who -> Calls.runOn(operation == Operation.USAGE ? scans : pages, call, () -> {
+    private <R> void read(Operation operation, KeyRange range, Executor threads, Read<R> read, StreamObserver<?> call, Consumer<R> then) {
+        RangeRequest keys = requestOf(range);
+        Consumer<AuthInfo> permitted = who -> Calls.runOn(threads, call, () -> {
             try {
                 R result = read.run();
                 if (member.access().isStale(who)) {
@@ -189,7 +198,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
 
     private <R> void read(Operation operation, KeyRange range, Read<R> read, StreamObserver<R> call) {
-        read(operation, range, read, call, result -> Calls.answer(call, result));
+        read(operation, range, pages, read, call, result -> Calls.answer(call, result));
     }
 
     private static boolean fits(ByteString text, int bytesMax, StreamObserver<?> call) {
@@ -205,11 +214,20 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void quotaList(NoArguments request, StreamObserver<QuotaListResponse> call) {
-        Calls.answer(
-                call,
-                QuotaListResponse.newBuilder()
-                        .addAllQuotas(store.quotas().list())
-                        .build());
+        member.access().identify(Caller.current().credentials(), Calls.answering(call, who -> {
+            List<QuotaUsage> readable = store.quotas().list().stream()
+                    .filter(each -> member.access()
+                            .mayRead(who, requestOf(KeyRange.ofPrefix(each.getQuota().getPrefix()))))
+                    .toList();
+            return QuotaListResponse.newBuilder().addAllQuotas(readable).build();
+        }));
+    }
+
+    private static RangeRequest requestOf(KeyRange range) {
+        return RangeRequest.newBuilder()
+                .setKey(range.start())
+                .setRangeEnd(range.isSingle() ? ByteString.EMPTY : range.rangeEnd())
+                .build();
     }
 
     @Override
@@ -217,36 +235,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         if (!fits(quota.getPrefix(), PrefixQuotas.PREFIX_BYTES_MAX, call)) {
             return;
         }
-        if ((quota.getMaxKeys() | quota.getMaxBytes() | quota.getSoftKeys() | quota.getSoftBytes()) < 0) {
-            refuse(call, Status.INVALID_ARGUMENT, "the limits of a quota must not be negative");
-            return;
-        }
-        reports.ask(ReportRequest.getDefaultInstance()).thenAccept(members -> {
-            for (MemberOverview each : members) {
-                // Once quotas are on, a member that is down must not prevent a change.
-                if (!each.hasReport() && store.quotas().isEmpty()) {
-                    String state = each.getVersion().isEmpty()
-                            ? "does not respond"
-                            : "runs etcd " + each.getVersion() + " or a Cairn without them";
-                    refuse(
-                            call,
-                            Status.FAILED_PRECONDITION,
-                            "all members must support quotas, but member \"" + each.getName() + "\" ("
-                                    + Long.toHexString(each.getId()) + ") " + state);
-                    return;
-                }
-            }
-            if (!store.quotas().suspended().isEmpty()) {
-                // Their resumption could overwrite this change.
-                refuse(
-                        call,
-                        Status.FAILED_PRECONDITION,
-                        "the quotas of the restored snapshot are suspended until all members respond and support that");
-                return;
-            }
-            member.proposer().propose(QuotaEntry.of(quota), Calls.answering(call, result ->
-                    (QuotaUsage) QuotaEntry.unlessRefused(result)));
-        });
+        reports.ask(ReportRequest.getDefaultInstance())
+                .thenAccept(members -> QuotaChange.propose(quota, members, store.quotas(), member.proposer(), call));
     }
 
     @Override

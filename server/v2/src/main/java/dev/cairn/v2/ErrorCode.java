@@ -13,6 +13,8 @@ public enum ErrorCode {
     DIR_NOT_EMPTY(108, "Directory not empty", 403),
     EXISTING_PEER_ADDRESS(109, "Peer address has existed", 400),
     UNAUTHORIZED(110, "The request requires user authentication", 401),
+    /** Not in etcd. Clients repeat a request with a status from 500 on at the next member. */
+    QUOTA_EXCEEDED(111, "Quota exceeded", 403),
     VALUE_REQUIRED(200, "Value is Required in POST form", 400),
     PREV_VALUE_REQUIRED(201, "PrevValue is Required in POST form", 400),
     TTL_NOT_A_NUMBER(202, "The given TTL in POST form is not a number", 400),

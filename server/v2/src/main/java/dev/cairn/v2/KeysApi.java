@@ -36,11 +36,13 @@ public final class KeysApi {
         }
     }
 
-    /** Executes a request. If the store fails, the reply is an internal error with the text of the failure. */
+    /** Executes a request. If the store fails, the reply is an error with the text of the failure. */
     public CompletionStage<Reply> serve(KeyRequest request, V3Store v3) {
         return outcome(request, v3).exceptionally(thrown -> {
             V3Failure failure = V3Failure.of(thrown);
-            return refused(new V2Error(ErrorCode.RAFT_INTERNAL, failure.text(), 0));
+            ErrorCode code =
+                    failure.kind() == V3Failure.Kind.QUOTA_EXCEEDED ? ErrorCode.QUOTA_EXCEEDED : ErrorCode.RAFT_INTERNAL;
+            return refused(new V2Error(code, failure.text(), 0));
         });
     }
 

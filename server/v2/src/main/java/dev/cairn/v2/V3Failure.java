@@ -12,6 +12,10 @@ public final class V3Failure extends RuntimeException {
         COMPACTED,
         LEASE_NOT_FOUND,
         TOO_LARGE,
+        QUOTA_EXCEEDED,
+        /** Refused for another reason. As after the ones above, nothing was written. */
+        REFUSED,
+        /** A write may have been applied. */
         OTHER
     }
 

@@ -106,7 +106,10 @@ final class WriteRequest {
             return write();
         }
         if (failure != null) {
-            // The outcome of the transaction is unknown: the node may use the lease, so the lease is left to expire.
+            // If the outcome is unknown, the node may use the lease, so the lease is left to expire.
+            if (V3Failure.isOf(failure, V3Failure.Kind.QUOTA_EXCEEDED) || V3Failure.isOf(failure, V3Failure.Kind.REFUSED)) {
+                dropLease();
+            }
             return CompletableFuture.failedFuture(failure);
         }
         if (response != null && response.getSucceeded()) {

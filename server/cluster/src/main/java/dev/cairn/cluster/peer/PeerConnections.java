@@ -153,9 +153,9 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         }
     }
 
-    /** Whether the member is connected, and can put suspended quotas in force. */
-    public boolean resumesQuotas(long memberId) {
-        return fence.resumes(memberId) && isActive(memberId);
+    /** Whether the member is connected, and does at least this with quotas. */
+    public boolean supportsQuotas(long memberId, RaftHost.QuotaSupport least) {
+        return fence.supports(memberId, least) && isActive(memberId);
     }
 
     @Override

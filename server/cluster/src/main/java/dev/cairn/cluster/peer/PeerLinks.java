@@ -1,5 +1,7 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.peers.RaftHost.QuotaSupport;
+import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
@@ -92,10 +94,10 @@ public final class PeerLinks implements AutoCloseable {
         return new PeerVersions(queries, self, VERSION_LIMIT);
     }
 
-    /** Whether the member is connected, and can put suspended quotas in force. */
-    public boolean resumesQuotas(long memberId) {
+    /** Whether the member is connected, and can put suspended quotas in force, if asked extended ones too. */
+    public boolean resumesQuotas(long memberId, boolean extended) {
         PeerConnections current = connections;
-        return current != null && current.resumesQuotas(memberId);
+        return current != null && current.supportsQuotas(memberId, extended ? QuotaSupport.EXTENDED : QuotaSupport.RESUMES);
     }
 
     /** Decides which members are admitted. Available after {@link #connect}. */
@@ -125,7 +127,7 @@ public final class PeerLinks implements AutoCloseable {
             Cluster cluster,
             RaftInbox inbox,
             SnapshotExchange snapshots,
-            BooleanSupplier hasQuotas,
+            PrefixQuotas quotas,
             DirectoryGuard directories) {
         long self = cluster.identity().memberId();
         PeerConfig standard = PeerConfig.of(
@@ -143,7 +145,7 @@ public final class PeerLinks implements AutoCloseable {
                 snapshots,
                 new PeerMeter(metrics.network, metrics.disk.backendSnapshotDurationSeconds, self),
                 traffic,
-                new QuotaFence(cluster, hasQuotas),
+                new QuotaFence(cluster, quotas),
                 directories,
                 onRemoved);
         HeartbeatWatch heartbeats =

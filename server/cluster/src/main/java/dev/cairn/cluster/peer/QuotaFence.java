@@ -1,5 +1,8 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.mvcc.accounting.PrefixQuotas;
+import dev.cairn.raft.message.Entry;
+import java.util.function.Predicate;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.peers.RaftHost.QuotaSupport;
@@ -23,12 +26,14 @@ import org.slf4j.LoggerFactory;
  *       in which writes were refused.
  *   <li>A member that has not yet said what it supports gets neither such an entry nor a snapshot with quotas.
  * </ul>
+ *
+ * <p>The same holds for extended quotas and a member that enforces only the others.
  */
 public final class QuotaFence {
     private static final Logger LOG = LoggerFactory.getLogger(QuotaFence.class);
 
     private final Cluster cluster;
-    private final BooleanSupplier hasQuotas;
+    private final PrefixQuotas quotas;
 
     /** What each member has said in its latest request. */
     private final Map<Long, QuotaSupport> support = new ConcurrentHashMap<>();
@@ -36,9 +41,9 @@ public final class QuotaFence {
     /** The members whose exclusion was logged. */
     private final Set<Long> logged = ConcurrentHashMap.newKeySet();
 
-    public QuotaFence(Cluster cluster, BooleanSupplier hasQuotas) {
+    public QuotaFence(Cluster cluster, PrefixQuotas quotas) {
         this.cluster = cluster;
-        this.hasQuotas = hasQuotas;
+        this.quotas = quotas;
     }
 
     void report(long member, QuotaSupport said) {
@@ -47,18 +52,29 @@ public final class QuotaFence {
         }
     }
 
-    boolean resumes(long member) {
-        return support.get(member) == QuotaSupport.RESUMES;
+    /** Whether the member has said that it does at least this. */
+    boolean supports(long member, QuotaSupport least) {
+        return support.getOrDefault(member, QuotaSupport.NONE).compareTo(least) >= 0;
+    }
+
+    private QuotaSupport needed() {
+        return quotas.hasExtended()
+                ? QuotaSupport.EXTENDED
+                : quotas.isEmpty() ? QuotaSupport.NONE : QuotaSupport.ENFORCES;
     }
 
     /** Whether messages from and to the member are dropped. */
     boolean excludes(long member) {
-        if (!hasQuotas.getAsBoolean() || support.get(member) != QuotaSupport.NONE) {
+        if (allowsSnapshot(member) || !support.containsKey(member)) {
             return false;
         }
         if (logged.add(member)) {
             LOG.atError()
-                    .setMessage("ignoring a member that does not enforce prefix quotas; run Cairn there, or remove it")
+                    .setMessage(
+                            supports(member, QuotaSupport.ENFORCES)
+                                    ? "ignoring a member whose release enforces prefix quotas differently; upgrade it"
+                                    : "ignoring a member that does not enforce prefix quotas; run Cairn there, or"
+                                            + " remove it")
                     .addKeyValue("remote-peer-id", Long.toHexString(member))
                     .log();
         }
@@ -67,20 +83,23 @@ public final class QuotaFence {
 
     /** Whether the member may get a snapshot of the store as it is now. */
     boolean allowsSnapshot(long member) {
-        return !hasQuotas.getAsBoolean() || enforces(support.get(member));
+        QuotaSupport needed = needed();
+        return needed == QuotaSupport.NONE || supports(member, needed);
     }
 
     /** The message to send in place of this one, which is usually the same; null for none. */
     @Nullable
     Message outgoing(Message message) {
         QuotaSupport said = support.get(message.to());
-        if (enforces(said)) {
+        if (said == QuotaSupport.EXTENDED) {
             return message;
         }
         if (excludes(message.to()) || message.type() == MessageType.SNAP && !allowsSnapshot(message.to())) {
             return null;
         }
-        if (message.type() != MessageType.APP || message.entries().stream().noneMatch(QuotaEntry::is)) {
+        Predicate<Entry> unknown =
+                said == null || said == QuotaSupport.NONE ? QuotaEntry::is : QuotaEntry::isExtended;
+        if (message.type() != MessageType.APP || message.entries().stream().noneMatch(unknown)) {
             return message;
         }
         // The core learns from the response where the member stands, as after any append.
@@ -91,9 +110,5 @@ public final class QuotaFence {
                         .to(message.to())
                         .term(message.term())
                         .build();
-    }
-
-    private static boolean enforces(@Nullable QuotaSupport said) {
-        return said != null && said != QuotaSupport.NONE;
     }
 }

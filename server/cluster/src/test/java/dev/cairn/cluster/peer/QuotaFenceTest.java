@@ -1,5 +1,6 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.mvcc.KvException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.member.api.QuotaEntry;
@@ -24,18 +25,24 @@ import org.junit.jupiter.api.Test;
 
 class QuotaFenceTest {
     private static final long PEER = 2;
+    private static final PrefixQuota BASIC = PrefixQuota.newBuilder().setMaxKeys(1).build();
+    private static final PrefixQuota EXTENDED = PrefixQuota.newBuilder().setMaxHistoryBytes(1).build();
     private static final Message PUT = append(InternalRaftRequest.newBuilder().setPut(PutRequest.getDefaultInstance()));
     private static final Message QUOTA = append(QuotaEntry.of(PrefixQuota.getDefaultInstance()));
     private static final Message SNAPSHOT = to(MessageType.SNAP).build();
 
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final QuotaFence fence;
-    private boolean hasQuotas;
 
     QuotaFenceTest() {
         Cluster cluster = new Cluster(new MemberIdentity(1, 1), store);
         cluster.add(new Member(PEER, List.of("http://127.0.0.1:2380"), false, "peer", List.of()));
-        fence = new QuotaFence(cluster, () -> hasQuotas);
+        fence = new QuotaFence(cluster, store.quotas());
+    }
+
+    private void set(PrefixQuota quota) throws KvException {
+        store.setQuota(quota);
+        store.applied(1, 1);
     }
 
     @AfterEach
@@ -44,36 +51,54 @@ class QuotaFenceTest {
     }
 
     @Test
-    void shouldWithholdQuotasFromAMemberThatHasNotSaidWhatItSupports() {
-        hasQuotas = true;
+    void shouldWithholdQuotasFromAMemberThatHasNotSaidWhatItSupports() throws KvException {
+        set(BASIC);
 
         assertThat(fence.outgoing(PUT)).isSameAs(PUT);
         assertThat(fence.outgoing(QUOTA)).isNull();
         assertThat(fence.outgoing(SNAPSHOT)).isNull();
-        assertThat(fence.resumes(PEER)).isFalse();
+        assertThat(fence.supports(PEER, QuotaSupport.RESUMES)).isFalse();
     }
 
     @Test
-    void shouldExcludeAnEtcdAndLaterReplaceTheEntriesOfQuotasByASnapshot() {
+    void shouldExcludeAnEtcdAndLaterReplaceTheEntriesOfQuotasByASnapshot() throws KvException {
         fence.report(PEER, QuotaSupport.NONE);
-        hasQuotas = true;
+        set(BASIC);
         assertThat(fence.excludes(PEER)).isTrue();
         assertThat(fence.outgoing(PUT)).isNull();
 
-        hasQuotas = false;
+        set(PrefixQuota.getDefaultInstance());
 
         assertThat(fence.outgoing(PUT)).isSameAs(PUT);
         assertThat(fence.outgoing(QUOTA)).isEqualTo(SNAPSHOT);
     }
 
     @Test
-    void shouldSendEverythingToAnEarlierReleaseButNotResumeQuotasBesideIt() {
+    void shouldSendEverythingToAnEarlierReleaseButNotResumeQuotasBesideIt() throws KvException {
         fence.report(PEER, QuotaSupport.ENFORCES);
-        hasQuotas = true;
+        set(BASIC);
 
         assertThat(fence.outgoing(QUOTA)).isSameAs(QUOTA);
         assertThat(fence.outgoing(SNAPSHOT)).isSameAs(SNAPSHOT);
-        assertThat(fence.resumes(PEER)).isFalse();
+        assertThat(fence.supports(PEER, QuotaSupport.RESUMES)).isFalse();
+    }
+
+    @Test
+    void shouldKeepExtendedQuotasFromAnEarlierReleaseUntilItIsUpgraded() throws KvException {
+        fence.report(PEER, QuotaSupport.RESUMES);
+        set(BASIC);
+        assertThat(fence.outgoing(QUOTA)).isSameAs(QUOTA);
+        assertThat(fence.outgoing(append(QuotaEntry.of(EXTENDED)))).isEqualTo(SNAPSHOT);
+        assertThat(fence.outgoing(append(QuotaEntry.addingMargins()))).isEqualTo(SNAPSHOT);
+
+        set(EXTENDED);
+        assertThat(fence.excludes(PEER)).isTrue();
+        assertThat(fence.outgoing(PUT)).isNull();
+        assertThat(fence.outgoing(SNAPSHOT)).isNull();
+
+        fence.report(PEER, QuotaSupport.EXTENDED);
+        assertThat(fence.excludes(PEER)).isFalse();
+        assertThat(fence.outgoing(SNAPSHOT)).isSameAs(SNAPSHOT);
     }
 
     private static Message append(InternalRaftRequest.Builder request) {

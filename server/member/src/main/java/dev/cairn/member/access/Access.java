@@ -1,5 +1,6 @@
 package dev.cairn.member.access;
 
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import com.google.protobuf.Message;
 import dev.cairn.auth.AuthError;
 import dev.cairn.auth.AuthInfo;
@@ -118,6 +119,11 @@ public final class Access {
      */
     public void check(Operation operation, Message request, Credentials caller, Completion<AuthInfo> then) {
         authorize(caller, who -> authorizer.onServe(store.snapshot(), who, operation, request), then);
+    }
+
+    /** Whether a caller that has been identified may read all keys of the range. */
+    public boolean mayRead(AuthInfo who, RangeRequest keys) {
+        return authorizer.onServe(store.snapshot(), who, Operation.RANGE, keys) == null;
     }
 
     /** Like {@link #check}, for a read-only transaction. */

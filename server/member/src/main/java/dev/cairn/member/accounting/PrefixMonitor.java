@@ -1,5 +1,6 @@
 package dev.cairn.member.accounting;
 
+import java.util.function.BooleanSupplier;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.KvException;
@@ -21,6 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the metrics of quotas and of named prefixes current, and warns of soft limits. Runs once a second on the
  * housekeeping thread.
+ *
+ * <p>Metrics need no login. So while authentication is on, they show only the quotas of the named prefixes.
  */
 public final class PrefixMonitor implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(PrefixMonitor.class);
@@ -31,18 +34,22 @@ public final class PrefixMonitor implements Runnable {
 
     private final MvccStore store;
     private final List<ByteString> named;
+    private final BooleanSupplier authenticating;
     private final PrefixMetrics metrics;
     private final ExecutorService scans;
 
-    /** The quotas as the metrics show them. */
-    private Map<ByteString, QuotaUsage> shown = Map.of();
+    /** The quotas at the previous run. */
+    private Map<ByteString, QuotaUsage> known = Map.of();
+
+    private boolean showedAll;
 
     private volatile boolean scanning;
     private volatile long nextScanNanos = System.nanoTime();
 
-    public PrefixMonitor(MvccStore store, List<String> named, PrefixMetrics metrics, ExecutorService scans) {
+    public PrefixMonitor(MvccStore store, List<String> named, BooleanSupplier authenticating, PrefixMetrics metrics, ExecutorService scans) {
         this.store = store;
         this.named = named.stream().map(KeyText::parse).distinct().toList();
+        this.authenticating = authenticating;
         this.metrics = metrics;
         this.scans = scans;
     }
@@ -63,17 +70,21 @@ public final class PrefixMonitor implements Runnable {
     }
 
     private void showQuotas() {
+        boolean showsAll = !authenticating.getAsBoolean();
         Map<ByteString, QuotaUsage> current = new HashMap<>();
         for (QuotaUsage usage : store.quotas().list()) {
             PrefixQuota quota = usage.getQuota();
             current.put(quota.getPrefix(), usage);
-            QuotaUsage before = shown.getOrDefault(quota.getPrefix(), QuotaUsage.getDefaultInstance());
-            if (usage.equals(before)) {
+            QuotaUsage before = known.getOrDefault(quota.getPrefix(), QuotaUsage.getDefaultInstance());
+            if (usage.equals(before) && showsAll == showedAll) {
                 continue;
             }
             String prefix = KeyText.of(quota.getPrefix());
-            metrics.setQuota(prefix, PrefixMetrics.KEYS, usage.getKeys(), quota.getSoftKeys(), quota.getMaxKeys());
-            metrics.setQuota(prefix, PrefixMetrics.BYTES, usage.getBytes(), quota.getSoftBytes(), quota.getMaxBytes());
+            if (showsAll || named.contains(quota.getPrefix())) {
+                show(prefix, usage);
+            } else {
+                metrics.removeQuota(prefix);
+            }
             if (isAboveSoftLimit(usage) && !isAboveSoftLimit(before)) {
                 LOG.atWarn()
                         .setMessage("prefix exceeds its soft quota")
@@ -85,10 +96,22 @@ public final class PrefixMonitor implements Runnable {
                         .log();
             }
         }
-        shown.keySet().stream()
+        known.keySet().stream()
                 .filter(prefix -> !current.containsKey(prefix))
                 .forEach(prefix -> metrics.removeQuota(KeyText.of(prefix)));
-        shown = current;
+        known = current;
+        showedAll = showsAll;
+    }
+
+    private void show(String prefix, QuotaUsage usage) {
+        PrefixQuota quota = usage.getQuota();
+        metrics.setQuota(prefix, PrefixMetrics.KEYS, usage.getKeys(), quota.getSoftKeys(), quota.getMaxKeys());
+        metrics.setQuota(prefix, PrefixMetrics.BYTES, usage.getBytes(), quota.getSoftBytes(), quota.getMaxBytes());
+        if (usage.hasHistoryBytes()) {
+            metrics.setQuota(prefix, PrefixMetrics.HISTORY, usage.getHistoryBytes(), 0, quota.getMaxHistoryBytes());
+        } else {
+            metrics.removeQuota(prefix, PrefixMetrics.HISTORY);
+        }
     }
 
     private static boolean isAboveSoftLimit(QuotaUsage usage) {
@@ -100,10 +123,11 @@ public final class PrefixMonitor implements Runnable {
     private void scan() {
         long startNanos = System.nanoTime();
         try {
-            UsageResponse usage = UsageReport.of(store, named, scans::isShutdown);
-            double seconds = usage.getWindowMillis() / 1e3;
-            for (PrefixUsage group : usage.getGroupsList()) {
-                String prefix = KeyText.of(group.getPrefix());
+            for (ByteString each : named) {
+                UsageResponse usage = UsageReport.total(store, each, scans::isShutdown);
+                PrefixUsage group = usage.getTotal();
+                double seconds = usage.getWindowMillis() / 1e3;
+                String prefix = KeyText.of(each);
                 metrics.keys.with(prefix).set(group.getKeys());
                 metrics.bytes.with(prefix).set(group.getBytes());
                 metrics.historyBytes.with(prefix).set(group.getHistoryBytes());

@@ -1,5 +1,7 @@
 package dev.cairn.member.accounting;
 
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.QuotaEntry;
@@ -21,6 +23,8 @@ import org.slf4j.LoggerFactory;
  * Puts the quotas of a restored snapshot in force. The leader proposes them like new ones, once all members support
  * that. So they hold from the same entry on every member, and for no entry that an etcd has applied.
  *
+ * <p>In the same way it gives margins to quotas that were set without one, once the last member has been upgraded.
+ *
  * <p>{@link #doWork} is confined to the housekeeping thread. At most one round of proposals is in flight.
  */
 public final class QuotaResumption {
@@ -32,7 +36,7 @@ public final class QuotaResumption {
     private final PrefixQuotas quotas;
     private final Cluster cluster;
     private final BooleanSupplier leading;
-    private final LongPredicate resumes;
+    private final Support resumes;
     private final ReadGate reads;
     private final Proposer proposer;
     private final CompletableFuture<Void> waited = new CompletableFuture<>();
@@ -44,12 +48,17 @@ public final class QuotaResumption {
     private boolean waiting;
     private long sinceNanos;
 
-    /** @param resumes whether another member is connected and can put suspended quotas in force */
+    /** What the other members can do. */
+    public interface Support {
+        /** Whether the member is connected and can put suspended quotas in force, if asked extended ones too. */
+        boolean test(long member, boolean extended);
+    }
+
     public QuotaResumption(
             PrefixQuotas quotas,
             Cluster cluster,
             BooleanSupplier leading,
-            LongPredicate resumes,
+            Support resumes,
             ReadGate reads,
             Proposer proposer) {
         this.quotas = quotas;
@@ -75,8 +84,10 @@ public final class QuotaResumption {
         }
         if (quotas.suspended().isEmpty()) {
             waited.complete(null);
+            addMargins();
             return 0;
         }
+        boolean extended = quotas.suspended().stream().anyMatch(QuotaRules::isExtended);
         if (!waiting) {
             waiting = true;
             sinceNanos = nowNanos;
@@ -85,10 +96,10 @@ public final class QuotaResumption {
             LOG.atWarn()
                     .setMessage("prefix quotas of a snapshot are suspended until all members respond and support them")
                     .addKeyValue("quotas", quotas.suspended().size())
-                    .addKeyValue("waiting-for", missing())
+                    .addKeyValue("waiting-for", missing(extended))
                     .log();
         }
-        if (leading.getAsBoolean() && missing().isEmpty() && inFlight.compareAndSet(0, 1)) {
+        if (leading.getAsBoolean() && missing(extended).isEmpty() && inFlight.compareAndSet(0, 1)) {
             // An earlier leader may have resumed a quota, and an operator changed it since.
             reads.await(Completion.of(index -> propose(), error -> inFlight.decrementAndGet()));
         }
@@ -96,10 +107,20 @@ public final class QuotaResumption {
         return 0;
     }
 
-    private List<String> missing() {
+    private void addMargins() {
+        if (leading.getAsBoolean()
+                && quotas.list().stream().anyMatch(usage -> QuotaRules.lacksMargin(usage.getQuota()))
+                && missing(true).isEmpty()
+                && inFlight.compareAndSet(0, 1)) {
+            LOG.info("giving margins to prefix quotas, because all members support them");
+            propose(QuotaEntry.addingMargins());
+        }
+    }
+
+    private List<String> missing(boolean extended) {
         return cluster.view().members().stream()
                 .map(Member::id)
-                .filter(id -> id != cluster.identity().memberId() && !resumes.test(id))
+                .filter(id -> id != cluster.identity().memberId() && !resumes.test(id, extended))
                 .map(Long::toHexString)
                 .toList();
     }
@@ -112,10 +133,13 @@ public final class QuotaResumption {
                 .log();
         for (PrefixQuota quota : suspended) {
             inFlight.incrementAndGet();
-            proposer.propose(
-                    QuotaEntry.of(quota),
-                    Completion.of(applied -> inFlight.decrementAndGet(), error -> inFlight.decrementAndGet()));
+            propose(QuotaEntry.of(quota));
         }
         inFlight.decrementAndGet();
+    }
+
+    private void propose(InternalRaftRequest.Builder entry) {
+        proposer.propose(
+                entry, Completion.of(applied -> inFlight.decrementAndGet(), error -> inFlight.decrementAndGet()));
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.member.accounting;
 
+import java.util.Optional;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KeyText;
@@ -28,6 +29,9 @@ public final class UsageReport implements SpaceScan.Visitor {
     private static final int GROUP_OVERHEAD_BYTES = 200;
     private static final long GROUPS_BYTES_MAX = 16 << 20;
     private static final int ATTEMPTS_MAX = 3;
+
+    /** Steps of a {@link SpaceScan}: 20,000 keys and versions. */
+    private static final int SMALL_STEPS_MAX = 10;
 
     private final Function<ByteString, List<ByteString>> grouping;
     private final BooleanSupplier cancelled;
@@ -62,21 +66,19 @@ public final class UsageReport implements SpaceScan.Visitor {
         return report.response.build();
     }
 
-    /** One group for each of the prefixes, which may contain each other. */
-    static UsageResponse of(MvccStore store, List<ByteString> prefixes, BooleanSupplier cancelled) throws KvException {
-        ByteString common = prefixes.get(0);
-        for (ByteString prefix : prefixes) {
-            while (!prefix.startsWith(common)) {
-                common = common.substring(0, common.size() - 1);
-            }
+    /** As {@link #of(MvccStore, UsageRequest, BooleanSupplier)}, but empty if that takes more than a few steps. */
+    public static Optional<UsageResponse> ifSmall(MvccStore store, UsageRequest request) throws KvException {
+        int[] steps = {0};
+        try {
+            return Optional.of(of(store, request, () -> ++steps[0] > SMALL_STEPS_MAX));
+        } catch (CancellationException e) {
+            return Optional.empty();
         }
-        UsageReport report = count(
-                store, common, key -> prefixes.stream().filter(key::startsWith).toList(), cancelled);
-        for (ByteString prefix : prefixes) {
-            report.response.addGroups(
-                    report.groups.getOrDefault(prefix, PrefixUsage.newBuilder().setPrefix(prefix)));
-        }
-        return report.response.build();
+    }
+
+    /** The total of a prefix, without groups. */
+    static UsageResponse total(MvccStore store, ByteString prefix, BooleanSupplier cancelled) throws KvException {
+        return count(store, prefix, key -> List.of(), cancelled).response.build();
     }
 
     private static UsageReport count(

@@ -1,5 +1,6 @@
 package dev.cairn.member.api;
 
+import dev.cairn.mvcc.accounting.QuotaRules;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -17,26 +18,46 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of a quota in the log: an {@code InternalRaftRequest} with a field that etcd's definition lacks. A server
- * without quotas would stop at such an entry, so the leader sends it a snapshot instead. Stateless.
+ * A change of quotas in the log: an {@code InternalRaftRequest} with a field that etcd's definition lacks. A server that
+ * does not know the field would stop at such an entry, so the leader sends it a snapshot instead. Stateless.
+ *
+ * <pre>
+ * 30000   a PrefixQuota without a margin and a limit on history; these fields have no effect here
+ * 30001   a PrefixQuota that is extended by them
+ * 30002   empty: gives a margin to each quota that was set without one
+ * </pre>
  */
 public final class QuotaEntry {
-    private static final int FIELD = 30_000;
+    private static final int BASIC = 30_000;
+    private static final int EXTENDED = 30_001;
+    private static final int MARGINS = 30_002;
 
     private QuotaEntry() {}
 
     public static InternalRaftRequest.Builder of(PrefixQuota quota) {
-        UnknownFieldSet.Field field = UnknownFieldSet.Field.newBuilder()
-                .addLengthDelimited(quota.toByteString())
-                .build();
+        return with(QuotaRules.isExtended(quota) ? EXTENDED : BASIC, quota.toByteString());
+    }
+
+    public static InternalRaftRequest.Builder addingMargins() {
+        return with(MARGINS, ByteString.EMPTY);
+    }
+
+    private static InternalRaftRequest.Builder with(int number, ByteString content) {
+        UnknownFieldSet.Field field =
+                UnknownFieldSet.Field.newBuilder().addLengthDelimited(content).build();
         return InternalRaftRequest.newBuilder()
                 .setUnknownFields(
-                        UnknownFieldSet.newBuilder().addField(FIELD, field).build());
+                        UnknownFieldSet.newBuilder().addField(number, field).build());
     }
 
     /** Null for other requests. */
     public static @Nullable PrefixQuota in(InternalRaftRequest request) {
-        List<ByteString> found = request.getUnknownFields().getField(FIELD).getLengthDelimitedList();
+        PrefixQuota basic = in(request, BASIC);
+        return basic != null ? QuotaRules.basic(basic) : in(request, EXTENDED);
+    }
+
+    private static @Nullable PrefixQuota in(InternalRaftRequest request, int number) {
+        List<ByteString> found = request.getUnknownFields().getField(number).getLengthDelimitedList();
         try {
             return found.isEmpty() ? null : PrefixQuota.parseFrom(found.get(0));
         } catch (InvalidProtocolBufferException e) {
@@ -44,18 +65,33 @@ public final class QuotaEntry {
         }
     }
 
+    public static boolean addsMargins(InternalRaftRequest request) {
+        return request.getUnknownFields().hasField(MARGINS);
+    }
+
     /** Whether the entry changes a quota. Does not parse the request. */
     public static boolean is(Entry entry) {
+        return hasFieldFrom(entry, BASIC);
+    }
+
+    /** Whether the entry needs a member that knows extended quotas. Does not parse the request. */
+    public static boolean isExtended(Entry entry) {
+        return hasFieldFrom(entry, EXTENDED);
+    }
+
+    private static boolean hasFieldFrom(Entry entry, int least) {
         if (entry.type() != EntryType.NORMAL) {
             return false;
         }
         CodedInputStream in = entry.data().newCodedInput();
         try {
-            int tag = in.readTag();
-            while (tag != 0 && WireFormat.getTagFieldNumber(tag) != FIELD && in.skipField(tag)) {
-                tag = in.readTag();
+            for (int tag = in.readTag(); tag != 0 && in.skipField(tag); tag = in.readTag()) {
+                int number = WireFormat.getTagFieldNumber(tag);
+                if (number >= least && number <= MARGINS) {
+                    return true;
+                }
             }
-            return WireFormat.getTagFieldNumber(tag) == FIELD;
+            return false;
         } catch (IOException e) {
             // Not a request at all, which the apply step reports.
             return false;

@@ -1,5 +1,6 @@
 package dev.cairn.member.apply;
 
+import dev.cairn.proto.cairnpb.NoArguments;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthException;
@@ -269,6 +270,10 @@ public final class Applier {
         PrefixQuota limits = QuotaEntry.in(request);
         if (limits != null) {
             return store.setQuota(limits);
+        }
+        if (QuotaEntry.addsMargins(request)) {
+            store.quotas().addMargins(store);
+            return NoArguments.getDefaultInstance();
         }
         if (request.getUnknownFields().hasField(V2_REQUEST_FIELD)) {
             // The v2 store does not exist here.

@@ -19,4 +19,15 @@ class QuotaEntryTest {
                         .setMaxKeys(7)
                         .build());
     }
+
+    @Test
+    void shouldIgnoreTheFieldsThatAnEarlierReleaseHasLoggedWithoutKnowingThem() throws IOException {
+        InternalRaftRequest entry = InternalRaftRequest.parseFrom(ByteString.fromHex("82d30e090a0161100730013801"));
+
+        assertThat(QuotaEntry.in(entry))
+                .isEqualTo(PrefixQuota.newBuilder()
+                        .setPrefix(ByteString.copyFromUtf8("a"))
+                        .setMaxKeys(7)
+                        .build());
+    }
 }

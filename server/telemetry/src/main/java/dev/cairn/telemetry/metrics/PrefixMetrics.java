@@ -6,6 +6,7 @@ import java.util.List;
 public final class PrefixMetrics {
     public static final String KEYS = "keys";
     public static final String BYTES = "bytes";
+    public static final String HISTORY = "history_bytes";
 
     public final Family<Gauge> keys;
     public final Family<Gauge> bytes;
@@ -38,7 +39,7 @@ public final class PrefixMetrics {
                 "cairn_quota_soft_exceeded", "Whether a prefix exceeds its soft limit.", "prefix", "resource");
     }
 
-    /** @param resource {@link #KEYS} or {@link #BYTES} */
+    /** @param resource {@link #KEYS}, {@link #BYTES} or {@link #HISTORY} */
     public void setQuota(String prefix, String resource, long amount, long soft, long hard) {
         used.with(prefix, resource).set(amount);
         limit.with(prefix, resource).set(hard);
@@ -47,9 +48,10 @@ public final class PrefixMetrics {
     }
 
     public void removeQuota(String prefix) {
-        for (Family<Gauge> family : List.of(used, limit, softLimit, softExceeded)) {
-            family.remove(prefix, KEYS);
-            family.remove(prefix, BYTES);
-        }
+        List.of(KEYS, BYTES, HISTORY).forEach(resource -> removeQuota(prefix, resource));
+    }
+
+    public void removeQuota(String prefix, String resource) {
+        List.of(used, limit, softLimit, softExceeded).forEach(family -> family.remove(prefix, resource));
     }
 }

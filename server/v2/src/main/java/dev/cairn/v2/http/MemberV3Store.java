@@ -1,5 +1,6 @@
 package dev.cairn.v2.http;
 
+import dev.cairn.rpc.Outcomes;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.mvcc.KvException;
@@ -213,11 +214,19 @@ public final class MemberV3Store implements V3Store {
         if (text == null) {
             return new V3Failure(V3Failure.Kind.OTHER, status.getCode().name());
         }
-        V3Failure.Kind kind = text.equals(EtcdError.COMPACTED.message())
-                ? V3Failure.Kind.COMPACTED
-                : text.equals(EtcdError.LEASE_NOT_FOUND.message())
-                        ? V3Failure.Kind.LEASE_NOT_FOUND
-                        : V3Failure.Kind.OTHER;
-        return new V3Failure(kind, text);
+        return new V3Failure(kindOf(status, text), text);
+    }
+
+    private static V3Failure.Kind kindOf(Status status, String text) {
+        if (text.equals(EtcdError.COMPACTED.message())) {
+            return V3Failure.Kind.COMPACTED;
+        }
+        if (text.equals(EtcdError.LEASE_NOT_FOUND.message())) {
+            return V3Failure.Kind.LEASE_NOT_FOUND;
+        }
+        if (Outcomes.exceedsQuota(status)) {
+            return V3Failure.Kind.QUOTA_EXCEEDED;
+        }
+        return Outcomes.isRefusal(status) ? V3Failure.Kind.REFUSED : V3Failure.Kind.OTHER;
     }
 }
