@@ -30,7 +30,7 @@ final class AuditScenario {
                 .resolve("calls");
         AuditSettings settings = new AuditSettings(true, file, List.of(), true, 1 << 20, 2);
         List<String> responses = new ArrayList<>();
-        try (AuditLog audit = new AuditLog(settings, METRICS, schedule.newLoop("audit"))) {
+        try (AuditLog audit = new AuditLog(settings, file.resolveSibling(""), METRICS, schedule.newLoop("audit"))) {
             for (String user : USERS) {
                 AuditRecord record = new AuditRecord(
                         0,

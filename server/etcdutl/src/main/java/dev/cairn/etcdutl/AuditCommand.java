@@ -1,5 +1,6 @@
 package dev.cairn.etcdutl;
 
+import java.util.List;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.member.audit.AuditVerifier;
 import java.io.PrintWriter;
@@ -24,7 +25,14 @@ final class AuditCommand {
             description = "Checks that no line was changed or removed, in rotated files too.",
             mixinStandardHelpOptions = true)
     void verify(
-            @Parameters(paramLabel = "FILE", description = "The member's --audit-log.") Path file,
+            @Parameters(index = "0", paramLabel = "FILE", description = "The member's --audit-log.") Path file,
+            @Parameters(
+                            index = "1..*",
+                            paramLabel = "OLDER",
+                            description = "Rotated files that are not beside it as FILE.N or FILE-DATE, plain or .gz.")
+                    @Nullable
+                    List<Path> older,
+            @Option(names = "--from", paramLabel = "SEQ", description = "The first line that must be there.") long from,
             @Option(
                             names = "--expect",
                             paramLabel = "HASH",
@@ -32,7 +40,7 @@ final class AuditCommand {
                     @Nullable
                     String expected)
             throws Exception {
-        AuditVerifier.Result chain = AuditVerifier.verify(file, expected);
+        AuditVerifier.Result chain = AuditVerifier.verify(file, older == null ? List.of() : older, from, expected);
         PrintWriter out = spec.commandLine().getOut();
         if (Main.of(spec).output().choosesJson()) {
             out.println(new JsonWriter()
@@ -44,10 +52,7 @@ final class AuditCommand {
                     .endObject());
             return;
         }
-        out.println(
-                chain.last() == 0
-                        ? "the audit is empty"
-                        : "lines " + chain.first() + " to " + chain.last() + " are intact; last hash " + chain.hash());
+        out.println("lines " + chain.first() + " to " + chain.last() + " are intact; last hash " + chain.hash());
         if (chain.gaps() > 0) {
             out.println(chain.gaps() + " of them report calls that the audit had no room for");
         }

@@ -13,7 +13,6 @@ import dev.cairn.member.diagnosis.SelfObserver;
 import dev.cairn.member.diagnosis.Timeline;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
-import dev.cairn.config.AuditSettings;
 import dev.cairn.config.Release;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
@@ -21,7 +20,6 @@ import dev.cairn.member.accounting.PrefixMonitor;
 import dev.cairn.member.accounting.QuotaResumption;
 import dev.cairn.member.api.EtcdVersion;
 import dev.cairn.member.audit.AuditLog;
-import dev.cairn.member.audit.AuditRecord;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
@@ -106,18 +104,13 @@ final class Administration implements AutoCloseable {
         List<Duty> duties = new ArrayList<>(observer.duties(nowNanos));
         duties.add(PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork));
         duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor));
+        duties.add(PeriodicDuties.onlyEvery(AuditLog.REFUSAL_INTERVAL.toNanos(), nowNanos, audit::countRefusals));
         return duties;
     }
 
     void register(QueueMetrics queueMetrics) {
         queueMetrics.register("etcd-browse", pages);
         queueMetrics.register("etcd-usage", scans);
-    }
-
-    void leaseExpired(long lease, long revision) {
-        var action = new AuditRecord.Action(AuditSettings.Kind.WRITE, "LeaseExpiry", List.of(), "", lease);
-        audit.add(
-                new AuditRecord(System.currentTimeMillis(), AuditRecord.Client.SERVER, action, "OK", revision, false));
     }
 
     private CompletionStage<MemberReport> reportWithParts(ReportRequest request) {

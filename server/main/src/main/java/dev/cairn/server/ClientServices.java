@@ -77,7 +77,7 @@ final class ClientServices {
         ServerServiceDefinition kv = guarded(store.kv());
         ServerServiceDefinition watch = guarded(store.watch());
         ServerServiceDefinition lease = guarded(store.lease());
-        LocalCalls.Services local = new LocalCalls.Services(List.of(kv, watch, lease), renewals);
+        LocalCalls.Services local = new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), renewals);
         leaderWatch = new LeaderWatch(replication.status());
         interceptors = List.of(
                 new Caller.Interceptor(),

@@ -3,6 +3,7 @@ package dev.cairn.server;
 import dev.cairn.rpc.DiagnosisCalls;
 import dev.cairn.backup.scrub.Scrub;
 import dev.cairn.backup.scrub.LastRun;
+import dev.cairn.member.api.Revocation;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.backup.OutgoingSnapshots;
@@ -242,7 +243,7 @@ public final class EtcdServer implements AutoCloseable {
     private static AuditLog openAudit(ServerConfig config, Metrics metrics, ThreadOwner threads, Bootstrap.Result boot)
             throws StartException {
         try {
-            return new AuditLog(config.audit(), metrics.cairn, threads.newPool("etcd-audit", 1));
+            return new AuditLog(config.audit(), config.memberDir(), metrics.cairn, threads.newPool("etcd-audit", 1));
         } catch (IOException e) {
             closeFiles(boot);
             throw new StartException("cannot open --audit-log: " + FileFailures.text(e), e);
@@ -358,6 +359,7 @@ public final class EtcdServer implements AutoCloseable {
                 services.renewals(),
                 admin,
                 users.requesters(),
+                administration.audit,
                 new SystemClocks(host.skippedNanos()));
     }
 
@@ -492,7 +494,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** Adds the audit of the v2 API to the pages of the client port. */
     HttpHandler audited(HttpHandler pages) {
-        return v2Api == null ? pages : v2Api.audited(pages, administration.audit);
+        return v2Api == null ? pages : v2Api.audited(pages);
     }
 
     /** Creates spans for calls. */
@@ -709,8 +711,13 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         @Override
-        public void leaseExpired(long lease, long revision) {
-            administration.leaseExpired(lease, revision);
+        public void leaseExpired(Revocation ended) {
+            administration.audit.leaseExpired(ended);
+        }
+
+        @Override
+        public void leaseEnded(String user, Revocation ended) {
+            administration.audit.leaseEnded(user, ended);
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
@@ -45,6 +46,7 @@ final class V2Api {
 
     private final MemberCore core;
     private final Executor readers;
+    private final AuditLog audit;
     private final LocalCalls.Services services;
     private final KeyHandlers pages;
     private final AdminHandlers admin;
@@ -61,7 +63,9 @@ final class V2Api {
             Renewals renewals,
             AdminHandlers admin,
             Requesters requesters,
+            AuditLog audit,
             Clocks clocks) {
+        this.audit = audit;
         this.core = core;
         this.admin = admin;
         this.requesters = requesters;
@@ -81,7 +85,7 @@ final class V2Api {
     }
 
     /** Adds the audit of the v2 API to a handler. */
-    HttpHandler audited(HttpHandler handler, AuditLog audit) {
+    HttpHandler audited(HttpHandler handler) {
         return audit.isEnabled() ? new AuditedHandler(handler, requesters, audit) : handler;
     }
 
@@ -110,7 +114,7 @@ final class V2Api {
     private V3Store v3(Executor executor) {
         Credentials root = new Credentials(ROOT_TOKEN, null, executor);
         MemberCalls[] calls = new MemberCalls[1];
-        Caller.inContext(root).run(() -> calls[0] = services.ofCurrentCaller());
-        return new MemberV3Store(calls[0], core.replication().status(), executor, readers);
+        Caller.inContext(root).withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended)).run(() -> calls[0] = services.ofCurrentCaller());
+        return new MemberV3Store(calls[0], core.replication().status(), executor, readers, audit);
     }
 }

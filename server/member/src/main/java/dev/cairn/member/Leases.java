@@ -38,9 +38,9 @@ public final class Leases {
                 this::promotedTerm,
                 environment::wakeHouse,
                 clock,
-                lease -> {
+                revocation -> {
                     meter.server().leaseExpiredTotal.increment();
-                    environment.leaseExpired(lease, store.currentRevision());
+                    environment.leaseExpired(revocation);
                 });
         lessor = new Lessor(store, options(config), expiry, meter, environment::skippedNanos, clock.nanos());
         lessor.restore();

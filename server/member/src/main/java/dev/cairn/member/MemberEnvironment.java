@@ -1,5 +1,6 @@
 package dev.cairn.member;
 
+import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.loop.LogPins;
@@ -48,8 +49,11 @@ public interface MemberEnvironment {
         return 0;
     }
 
-    /** This member has revoked an expired lease, which left the store at this revision. Apply loop. */
-    default void leaseExpired(long lease, long revision) {}
+    /** This member has revoked an expired lease. Apply loop. */
+    default void leaseExpired(Revocation ended) {}
+
+    /** A lease has ended by an entry of this user that no request of this member waits for. Apply loop. */
+    default void leaseEnded(String user, Revocation ended) {}
 
     /** Creates the pools of the core. */
     ThreadOwner threads();

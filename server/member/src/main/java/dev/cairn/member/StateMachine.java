@@ -83,7 +83,7 @@ public final class StateMachine {
                 state.snapshotIndex(),
                 environment.clock().nanos());
         apply = new ApplyLoop(
-                applier(config, others, meter, environment.clock()),
+                applier(config, others, meter, environment),
                 appliedIndex,
                 environment.onApplied(entryListener(others, environment.receivedStores())),
                 replication.inbox()::applied,
@@ -91,7 +91,7 @@ public final class StateMachine {
                 environment::wakeApply);
     }
 
-    private Applier applier(ServerConfig config, Neighbours others, MemberMeter meter, NanoClock clock) {
+    private Applier applier(ServerConfig config, Neighbours others, MemberMeter meter, MemberEnvironment environment) {
         Replication replication = others.replication();
         return new Applier(
                 store,
@@ -103,8 +103,9 @@ public final class StateMachine {
                 others.access().applier(store),
                 replication.proposals()::settle,
                 admission::raiseNoSpace,
+                environment::leaseEnded,
                 new ApplyMeter(meter.server(), config.warningApplyDuration()),
-                clock);
+                environment.clock());
     }
 
     private ApplyLoop.EntryListener entryListener(Neighbours others, ReceivedStores received) {

@@ -1,5 +1,11 @@
 package dev.cairn.rpc;
 
+import dev.cairn.member.api.Revocation;
+import java.util.function.Consumer;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerInterceptors;
+import io.grpc.Contexts;
+import io.grpc.Context;
 import com.google.protobuf.Message;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.access.Access;
@@ -25,11 +31,20 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records calls in the audit: unary ones with their outcome, streams when their request arrives. Renewals of leases are
- * not recorded. Runs inside {@link Caller.Interceptor}. Thread-safe.
+ * Records calls in the audit, each by an {@link AuditedCall}. Runs inside {@link Caller.Interceptor}. Thread-safe.
  */
 public final class AuditInterceptor implements ServerInterceptor {
     public static final String BLOCKED = "etcdserver: the audit cannot be written, and --audit-sync requires it";
+
+    /** Receives what a {@code LeaseRevoke} in this context has deleted. */
+    public static final Context.Key<Consumer<Revocation>> REVOCATIONS =
+            Context.keyWithDefault("dev.cairn.revocations", revocation -> {});
+
+    /** The stream whose watches {@link WatchService} has to report. */
+    static final Context.Key<AuditedCall<?, ?>> WATCHES = Context.key("dev.cairn.audited-watches");
+
+    /** The call of a lock or an election, whose inner calls write. */
+    static final Context.Key<AuditedCall<?, ?>> OUTER = Context.key("dev.cairn.audited-outer");
 
     private final AuditLog audit;
     private final Access access;
@@ -57,137 +72,26 @@ public final class AuditInterceptor implements ServerInterceptor {
         if (!audit.isEnabled() && (origin == null || !origin.console())) {
             return next.startCall(call, metadata);
         }
-        Audited<Q, R> audited = new Audited<>(call, origin);
-        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
-                next.startCall(audited, metadata)) {
-            private boolean refused;
-
-            @Override
-            public void onMessage(Q request) {
-                refused = refused || !audited.admit((Message) request);
-                if (!refused) {
-                    super.onMessage(request);
-                }
-            }
-
-            @Override
-            public void onHalfClose() {
-                if (!refused) {
-                    super.onHalfClose();
-                }
-            }
-
-            @Override
-            public void onCancel() {
-                audited.cancelled();
-                super.onCancel();
-            }
+        MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+        String name = String.valueOf(method.getBareMethodName());
+        if (name.equals("LeaseKeepAlive")) {
+            return next.startCall(call, metadata);
+        }
+        AuditedCall<Q, R> audited = new AuditedCall<>(call, name, origin, audit, access);
+        return switch (name) {
+            case "Watch" -> Contexts.interceptCall(Context.current().withValue(WATCHES, audited), call, metadata, next);
+            case "LeaseRevoke" ->
+                audited.around(Contexts.interceptCall(
+                        Context.current().withValue(REVOCATIONS, audited::revoked), audited, metadata, next));
+            case "Lock", "Unlock", "Campaign", "Proclaim", "Resign" ->
+                audited.around(
+                        Contexts.interceptCall(Context.current().withValue(OUTER, audited), audited, metadata, next));
+            default -> audited.around(next.startCall(audited, metadata));
         };
     }
 
-    /** Holds the response of a unary call back until the call is recorded. */
-    private final class Audited<Q, R> extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
-        private final Credentials credentials = Caller.current().credentials();
-        private final @Nullable HttpOrigin origin;
-        private final String name;
-        private final boolean unary;
-
-        /** Set until the call is recorded, by its end or its cancellation. */
-        private final AtomicReference<@Nullable Message> pending = new AtomicReference<>();
-
-        private String user = "";
-        private @Nullable R response;
-
-        Audited(ServerCall<Q, R> call, @Nullable HttpOrigin origin) {
-            super(call);
-            this.origin = origin;
-            this.name = String.valueOf(call.getMethodDescriptor().getBareMethodName());
-            this.unary = call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY;
-        }
-
-        /** Returns false after it has refused the call. */
-        boolean admit(Message request) {
-            if (request instanceof LeaseKeepAliveRequest
-                    || (request instanceof WatchRequest watch && !watch.hasCreateRequest())) {
-                return true;
-            }
-            // The call may end the user's token.
-            user = access.nameOf(credentials);
-            // A watch stream stays open, because its other watches depend on it.
-            if (audit.isBlocked()
-                    && !(request instanceof WatchRequest)
-                    && audit.records(client(), AuditedActions.of(name, request, null))) {
-                super.close(Status.UNAVAILABLE.withDescription(BLOCKED), new Metadata());
-                return false;
-            }
-            if (unary) {
-                pending.set(request);
-            } else {
-                audit.add(record(request, null, "REQUESTED"));
-            }
-            return true;
-        }
-
-        /** A write may still be applied. */
-        void cancelled() {
-            Message request = pending.getAndSet(null);
-            if (request != null) {
-                audit.add(record(request, null, Status.Code.CANCELLED.name()));
-            }
-        }
-
-        @Override
-        public void sendMessage(R message) {
-            if (unary) {
-                response = message;
-            } else {
-                super.sendMessage(message);
-            }
-        }
-
-        @Override
-        public void close(Status status, Metadata trailers) {
-            Runnable respond = () -> {
-                if (response != null) {
-                    super.sendMessage(response);
-                }
-                super.close(status, trailers);
-            };
-            Message request = pending.getAndSet(null);
-            if (request == null) {
-                respond.run();
-            } else {
-                audit.add(
-                        record(
-                                request,
-                                response,
-                                status.isOk() ? "OK" : status.getCode() + ": " + status.getDescription()),
-                        respond);
-            }
-        }
-
-        private AuditRecord record(Message request, @Nullable Object result, String outcome) {
-            return new AuditRecord(
-                    System.currentTimeMillis(),
-                    client(),
-                    AuditedActions.of(name, request, result),
-                    outcome,
-                    AuditedActions.revisionOf(result),
-                    AuditedActions.wrote(result));
-        }
-
-        private AuditRecord.Client client() {
-            // This member may have learned of a new token only during the call.
-            String known = user.isEmpty() ? access.nameOf(credentials) : user;
-            SocketAddress address = getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-            return origin == null
-                    ? AuditInterceptor.client(
-                            known, getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION), address, "grpc")
-                    : AuditInterceptor.client(
-                            known,
-                            origin.session(),
-                            address,
-                            origin.console() ? AuditRecord.Client.CONSOLE : "gateway");
-        }
+    /** Records the keys that locks and elections put and delete through this service, as writes of their calls. */
+    public static ServerServiceDefinition inner(ServerServiceDefinition kv) {
+        return ServerInterceptors.intercept(kv, new InnerWrites());
     }
 }

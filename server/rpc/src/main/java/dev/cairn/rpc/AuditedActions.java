@@ -54,7 +54,11 @@ final class AuditedActions {
             "QuotaList",
             "AuditTail",
             "Identity",
-            "Overview");
+            "Overview",
+            "Diagnose",
+            "Timeline",
+            "Clients",
+            "Events");
 
     private static final Set<String> WRITES = Set.of(
             "Put", "DeleteRange", "LeaseGrant", "LeaseRevoke", "Lock", "Unlock", "Campaign", "Proclaim", "Resign");
@@ -77,6 +81,7 @@ final class AuditedActions {
             "revision",
             "max_keys",
             "max_bytes",
+            "max_history_bytes",
             "soft_keys",
             "soft_bytes");
 
@@ -98,7 +103,7 @@ final class AuditedActions {
         }
         if (request instanceof TxnRequest txn) {
             addTxn(txn, outline(response) instanceof TxnResponse done ? done : null, keys);
-            // Writes come first, because a line has room for a limited number of keys.
+            // Writes come first, because the line of a refused call has room for few keys.
             keys.sort(Comparator.comparing(each -> each.operation().equals("get")));
             boolean writes = !keys.isEmpty() && !keys.get(0).operation().equals("get");
             return new AuditRecord.Action(

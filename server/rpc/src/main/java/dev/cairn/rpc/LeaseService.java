@@ -1,5 +1,7 @@
 package dev.cairn.rpc;
 
+import dev.cairn.member.api.Revocation;
+import java.util.function.Consumer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
@@ -124,10 +126,11 @@ public final class LeaseService {
     }
 
     void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> call) {
+        Consumer<Revocation> audit = AuditInterceptor.REVOCATIONS.get();
         Function<MessageLite, LeaseRevokeResponse> answer = applied -> {
-            LeaseRevokeResponse response = (LeaseRevokeResponse) applied;
-            return response.toBuilder()
-                    .setHeader(headers.complete(response.getHeader()))
+            audit.accept(Revocation.of(request.getID(), applied));
+            return LeaseRevokeResponse.newBuilder()
+                    .setHeader(headers.complete(((LeaseRevokeResponse) applied).getHeader()))
                     .build();
         };
         proposer.propose(InternalRaftRequest.newBuilder().setLeaseRevoke(request), Calls.answering(call, answer));

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * of its connection: requests, readiness events and the hub's tasks run there, one at a time.
  */
 public final class WatchService {
+    private static final String AUDIT_BLOCKED = "rpc error: code = Unavailable desc = " + AuditInterceptor.BLOCKED;
+
     private final WatchHub hub;
     private final Access access;
     private final ServerMetrics metrics;
@@ -63,6 +65,7 @@ public final class WatchService {
     private final class WatchCall implements StreamObserver<WatchRequest>, WatchOutput {
         private final ServerCallStreamObserver<EncodedResponse> call;
         private final Caller caller;
+        private final @Nullable AuditedCall<?, ?> audit = AuditInterceptor.WATCHES.get();
         private final WatchStream stream;
         private final ClientTable.@Nullable Client client = ClientMeter.ofCurrentStream();
         private int countedWatchers;
@@ -86,18 +89,35 @@ public final class WatchService {
             access.check(Operation.WATCH, request, caller.credentials(), new Completion<>() {
                 @Override
                 public void complete(AuthInfo who) {
-                    requested = false;
-                    stream.onRequest(request);
-                    takeNext();
+                    if (audit == null || !request.hasCreateRequest()) {
+                        serve(request);
+                    } else {
+                        // The stream stays open, because its other watches depend on it.
+                        audit.watchPermitted(request, () -> serve(request), () -> refuse(request, AUDIT_BLOCKED));
+                    }
                 }
 
                 @Override
                 public void fail(EtcdError error) {
-                    requested = false;
-                    stream.refuse(request.getCreateRequest(), reasonOf(error));
-                    takeNext();
+                    if (audit == null || !request.hasCreateRequest()) {
+                        refuse(request, reasonOf(error));
+                    } else {
+                        audit.watchRefused(request, error.status(), () -> refuse(request, reasonOf(error)));
+                    }
                 }
             });
+        }
+
+        private void serve(WatchRequest request) {
+            requested = false;
+            stream.onRequest(request);
+            takeNext();
+        }
+
+        private void refuse(WatchRequest request, String reason) {
+            requested = false;
+            stream.refuse(request.getCreateRequest(), reason);
+            takeNext();
         }
 
         /** The cancel reason of a refused watcher, in the format of etcd's gRPC library. */

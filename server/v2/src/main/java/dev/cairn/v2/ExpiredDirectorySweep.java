@@ -88,7 +88,17 @@ public final class ExpiredDirectorySweep {
         }
         long created = createdOf(entry);
         Node ended = new Node(path, true, null, created, created, time, 0, List.of());
-        return v3.txn(WritePlan.sweep(path, time, entry.getKey(), ended)).thenApply(TxnResponse::getSucceeded);
+        return remove(v3, ended, time, entry.getKey());
+    }
+
+    /** Completes with whether the keys were removed, see {@link WritePlan#sweep}. */
+    static CompletionStage<Boolean> remove(V3Store v3, Node ended, long nowNanos, @Nullable ByteString entry) {
+        return v3.txn(WritePlan.sweep(ended.path(), nowNanos, entry, ended)).thenApply(response -> {
+            if (response.getSucceeded()) {
+                v3.swept(ended.path(), response.getHeader().getRevision());
+            }
+            return response.getSucceeded();
+        });
     }
 
     /** The creation revision of the directory as stored in its entry; 0 stands for the revision of the entry itself. */

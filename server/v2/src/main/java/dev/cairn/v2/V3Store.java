@@ -32,6 +32,9 @@ public interface V3Store {
     /** Revokes a lease that no node uses any longer. There is no result: if it fails, the lease expires on its own. */
     void revoke(long lease);
 
+    /** A transaction has deleted the keys that an expired directory had left. */
+    default void swept(String directory, long revision) {}
+
     Watch watch(WatchCreateRequest request, WatchListener listener);
 
     RaftPosition position();

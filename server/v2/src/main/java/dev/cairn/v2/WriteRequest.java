@@ -124,7 +124,7 @@ final class WriteRequest {
             return write();
         }
         Node ended = new Node(left, true, null, 0, 0, 0, 0, List.of());
-        return v3.txn(WritePlan.sweep(left, nowNanos, null, ended)).thenCompose(swept -> write());
+        return ExpiredDirectorySweep.remove(v3, ended, nowNanos, null).thenCompose(swept -> write());
     }
 
     /** Whether there are keys below a directory that does not exist. */

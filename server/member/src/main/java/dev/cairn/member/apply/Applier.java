@@ -1,5 +1,9 @@
 package dev.cairn.member.apply;
 
+import dev.cairn.member.api.Revocation;
+import com.google.protobuf.ByteString;
+import java.util.function.BiConsumer;
+import java.util.List;
 import dev.cairn.proto.cairnpb.NoArguments;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageLite;
@@ -77,12 +81,14 @@ public final class Applier {
     private final AuthApplier auth;
     private final LongFunction<@Nullable Completion<MessageLite>> proposers;
     private final Runnable raiseNoSpace;
+    private final BiConsumer<String, Revocation> unclaimed;
     private final ApplyMeter meter;
     private final NanoClock clock;
 
     /**
      * @param proposers returns the completion of the request with this ID; null when it was not proposed here
      * @param raiseNoSpace proposes this member's NOSPACE alarm
+     * @param unclaimed receives each revocation that no request of this member waits for, with its user
      * @param meter receives each request after it was applied
      */
     public Applier(
@@ -94,6 +100,7 @@ public final class Applier {
             AuthApplier auth,
             LongFunction<@Nullable Completion<MessageLite>> proposers,
             Runnable raiseNoSpace,
+            BiConsumer<String, Revocation> unclaimed,
             ApplyMeter meter,
             NanoClock clock) {
         this.clock = clock;
@@ -105,6 +112,7 @@ public final class Applier {
         this.auth = auth;
         this.proposers = proposers;
         this.raiseNoSpace = raiseNoSpace;
+        this.unclaimed = unclaimed;
         this.meter = meter;
     }
 
@@ -238,7 +246,11 @@ public final class Applier {
                     : store.deleteRangeWithoutResponse(request.getDeleteRange());
         }
         if (request.hasLeaseRevoke()) {
-            return revoke(request.getLeaseRevoke());
+            Revocation revocation = revoke(request.getLeaseRevoke().getID());
+            if (proposer == null) {
+                unclaimed.accept(request.getHeader().getUsername(), revocation);
+            }
+            return revocation.toResult();
         }
         if (request.hasLeaseGrant()) {
             return grant(request.getLeaseGrant());
@@ -302,11 +314,12 @@ public final class Applier {
                 .build();
     }
 
-    private LeaseRevokeResponse revoke(LeaseRevokeRequest request) throws LeaseException {
+    private Revocation revoke(long lease) throws LeaseException {
         // The keys attached to the lease must not depend on how many keys this member has attached since its start.
         store.attachAll();
-        store.deleteKeys(lessor.revoke(request.getID()));
-        return LeaseRevokeResponse.newBuilder().setHeader(header()).build();
+        List<ByteString> keys = lessor.revoke(lease);
+        store.deleteKeys(keys);
+        return new Revocation(lease, keys, store.currentRevision());
     }
 
     private @Nullable MessageLite compact(CompactionRequest request, @Nullable Completion<MessageLite> proposer)

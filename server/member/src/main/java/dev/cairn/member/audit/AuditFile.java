@@ -1,5 +1,9 @@
 package dev.cairn.member.audit;
 
+import org.jspecify.annotations.Nullable;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.NoSuchFileException;
+import java.util.Objects;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.files.Directories;
 import dev.cairn.files.RetiredFile;
@@ -25,7 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file of the audit, locked against other processes. A full file is renamed to its name plus the number of its
- * first line. Confined to one thread at a time.
+ * first line. When another program has moved or deleted the file, the next lines go to a new one at the same path.
+ * Confined to one thread at a time.
  */
 final class AuditFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditFile.class);
@@ -34,6 +39,9 @@ final class AuditFile implements AutoCloseable {
     private final Path path;
     private final AuditSettings settings;
     private FileChannel channel;
+
+    /** Tells the open file from another at the same path; null if the file system has no such keys. */
+    private @Nullable Object fileKey;
 
     /** The end of the last complete line. */
     private long end;
@@ -54,6 +62,8 @@ final class AuditFile implements AutoCloseable {
             Files.createFile(path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
             Directories.sync(path.resolveSibling(""));
         }
+        // Before the file is opened: if it is moved in between, the next append opens the new one once more.
+        fileKey = Files.exists(path) ? fileKey() : null;
         FileChannel opened =
                 FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
@@ -68,6 +78,18 @@ final class AuditFile implements AutoCloseable {
         } catch (IOException e) {
             opened.close();
             throw e;
+        }
+    }
+
+    private @Nullable Object fileKey() throws IOException {
+        return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+    }
+
+    private boolean hasMoved() throws IOException {
+        try {
+            return !Objects.equals(fileKey(), fileKey);
+        } catch (NoSuchFileException e) {
+            return true;
         }
     }
 
@@ -125,6 +147,10 @@ final class AuditFile implements AutoCloseable {
      * @param previous the line before them
      */
     void append(byte[] lines, AuditFormat.Line previous) throws IOException {
+        if (channel.isOpen() && hasMoved()) {
+            close();
+            logRotation(previous);
+        }
         if (channel.isOpen()) {
             // A tool such as logrotate may have emptied the file.
             end = Math.min(end, channel.size());
@@ -155,18 +181,22 @@ final class AuditFile implements AutoCloseable {
                 path,
                 path.resolveSibling(
                         path.getFileName() + String.format(Locale.ROOT, ".%0" + NUMBER_DIGITS + "d", first)));
-        LOG.atInfo()
-                .setMessage("rotated audit file")
-                .addKeyValue("last-seq", last.sequence())
-                .addKeyValue("last-hash", last.hash())
-                .log();
+        logRotation(last);
         NavigableMap<Long, Path> kept = rotated(path);
         while (settings.filesMax() > 0 && kept.size() > settings.filesMax()) {
             RetiredFile.deleteIfExists(kept.pollFirstEntry().getValue());
         }
     }
 
-    /** The rotated files of an audit, by the number of their first line. */
+    private static void logRotation(AuditFormat.Line last) {
+        LOG.atInfo()
+                .setMessage("rotated audit file")
+                .addKeyValue("last-seq", last.sequence())
+                .addKeyValue("last-hash", last.hash())
+                .log();
+    }
+
+    /** The files that the member itself has rotated, by the number of their first line. */
     static NavigableMap<Long, Path> rotated(Path current) throws IOException {
         Pattern names = Pattern.compile(Pattern.quote(current.getFileName() + ".") + "([0-9]{" + NUMBER_DIGITS + "})");
         NavigableMap<Long, Path> found = new TreeMap<>();

@@ -1,5 +1,7 @@
 package dev.cairn.member.audit;
 
+import dev.cairn.member.api.Revocation;
+import java.time.Duration;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.files.FileFailures;
 import dev.cairn.telemetry.metrics.CairnMetrics;
@@ -25,9 +27,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Bound.</b> A failed write is repeated until it succeeds. Beyond {@value #QUEUED_BYTES_MAX} queued bytes,
  * records are dropped, and a later line says how many. With {@code --audit-sync}, callers instead refuse new calls
- * while the audit {@link #isBlocked}, so the queue exceeds the bound only by the calls in flight.
+ * while the audit {@link #isBlocked}, so the queue exceeds the bound only by the calls in flight. Refused calls
+ * have a {@link RefusalLimit} of their own.
  */
 public final class AuditLog implements AutoCloseable {
+    /** How often {@link #countRefusals} is due. */
+    public static final Duration REFUSAL_INTERVAL = Duration.ofSeconds(10);
+
     /** The call of a line that reports dropped records. */
     static final String DROPPED = "AuditDropped";
 
@@ -45,41 +51,63 @@ public final class AuditLog implements AutoCloseable {
     private static final long CLOSE_SECONDS = 10;
 
     private record Pending(
-            AuditRecord record, long bytes, @Nullable Runnable whenDurable) {}
+            AuditFormat.Content content, long bytes, @Nullable Runnable whenDurable) {}
 
     private final AuditSettings settings;
     private final AuditRules rules;
     private final CairnMetrics metrics;
     private final ExecutorService writer;
     private final @Nullable AuditFile file;
+    private final @Nullable AuditHead head;
+    private final RefusalLimit refusals = new RefusalLimit();
     private final RecentAudit recent = new RecentAudit();
     private final Queue<Pending> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
     private final AtomicLong dropped = new AtomicLong();
     private final AtomicBoolean scheduled = new AtomicBoolean();
-    private volatile boolean failing;
+
+    /** Why the last write has failed; empty if it has not. */
+    private volatile String failure = "";
 
     /** The last line that was written. */
     private volatile AuditFormat.Line last = AuditFormat.Line.BEFORE_FIRST;
 
-    /** @param writer has one thread; closed with this object */
-    public AuditLog(AuditSettings settings, CairnMetrics metrics, ExecutorService writer) throws IOException {
+    /**
+     * @param memberDirectory holds the {@link AuditHead}
+     * @param writer has one thread; closed with this object
+     */
+    public AuditLog(AuditSettings settings, Path memberDirectory, CairnMetrics metrics, ExecutorService writer)
+            throws IOException {
         this.settings = settings;
         this.rules = new AuditRules(settings);
         this.metrics = metrics;
         this.writer = writer;
         Path path = settings.file();
         this.file = path == null ? null : new AuditFile(path, settings);
-        if (file != null) {
-            try {
-                last = file.lastLine();
-            } catch (IOException e) {
-                file.abandon();
-                throw e;
-            }
-        }
+        this.head = file == null || path == null ? null : resume(file, path, memberDirectory);
         metrics.auditSequence.setSupplier(() -> last.sequence());
-        metrics.auditFailing.setSupplier(() -> failing ? 1 : 0);
+        metrics.auditFailing.setSupplier(() -> failure.isEmpty() ? 0 : 1);
+    }
+
+    /** If the head is ahead of the file, the chain continues from the head, so that missing lines show as such. */
+    private AuditHead resume(AuditFile opened, Path path, Path memberDirectory) throws IOException {
+        AuditHead kept = null;
+        try {
+            AuditFormat.Line written = opened.lastLine();
+            kept = new AuditHead(memberDirectory, path);
+            AuditFormat.Line noted = kept.read();
+            last = noted.sequence() > written.sequence() ? noted : written;
+            if (last.sequence() > 0) {
+                kept.write(last);
+            }
+            return kept;
+        } catch (IOException e) {
+            opened.abandon();
+            if (kept != null) {
+                kept.close();
+            }
+            throw e;
+        }
     }
 
     /** Whether other calls than the console's may be recorded. */
@@ -87,13 +115,19 @@ public final class AuditLog implements AutoCloseable {
         return settings.enabled();
     }
 
-    public boolean records(AuditRecord.Client client, AuditRecord.Action action) {
-        return rules.records(client, action);
+    /** Whether a call that is about to begin must be refused. */
+    public boolean blocks(AuditRecord.Client client, AuditRecord.Action action) {
+        return isBlocked() && rules.records(client, action, false);
     }
 
     /** Whether calls that would be recorded must be refused. */
     public boolean isBlocked() {
-        return settings.sync() && (failing || isFull());
+        return settings.sync() && (!failure.isEmpty() || isFull());
+    }
+
+    /** Why the file cannot be written; empty if it can. */
+    public String failure() {
+        return failure;
     }
 
     public RecentAudit recent() {
@@ -102,15 +136,8 @@ public final class AuditLog implements AutoCloseable {
 
     /** Queues a record that no response waits for, if the rules select it. */
     public void add(AuditRecord record) {
-        if (!records(record.client(), record.action())) {
-            return;
-        }
-        if (isFull()) {
-            dropped.incrementAndGet();
-            metrics.auditDropped.increment();
-            schedule();
-        } else {
-            enqueue(record, null);
+        if (rules.records(record)) {
+            offer(AuditFormat.complete(record));
         }
     }
 
@@ -118,11 +145,69 @@ public final class AuditLog implements AutoCloseable {
      * As {@link #add(AuditRecord)}. Then responds: at once or, with {@code --audit-sync}, after the line is durable.
      */
     public void add(AuditRecord record, Runnable respond) {
-        if (settings.sync() && records(record.client(), record.action())) {
-            enqueue(record, respond);
+        if (rules.records(record)) {
+            add(AuditFormat.complete(record), respond);
         } else {
-            add(record);
             respond.run();
+        }
+    }
+
+    /** As {@link #add(AuditRecord, Runnable)}, for a call that has had no effect: gives it a short line, or counts it. */
+    public void addRefused(AuditRecord record, Runnable respond) {
+        if (!rules.records(record)) {
+            respond.run();
+        } else if (!refusals.admits(record.client())) {
+            metrics.auditRefusalsCounted.increment();
+            respond.run();
+        } else if (isBlocked()) {
+            offer(List.of(AuditFormat.brief(record)));
+            respond.run();
+        } else {
+            add(List.of(AuditFormat.brief(record)), respond);
+        }
+    }
+
+    /** Writes how many refused calls have had no line. */
+    public void countRefusals() {
+        refusals.nextInterval().forEach(count -> offer(AuditFormat.complete(count)));
+    }
+
+    /**
+     * Records the keys that a lease has deleted, if no call of this member does. Its proposer records them too, unless it
+     * has given up or ended.
+     */
+    public void leaseEnded(String user, Revocation ended) {
+        if (isEnabled() && !ended.keys().isEmpty()) {
+            var client = new AuditRecord.Client(user, "", "", AuditRecord.Client.SERVER.via());
+            AuditRecord record = AuditRecord.of(ended, client, "LeaseEnd");
+            // The proposer's record names the author.
+            add(new AuditRecord(record.timeMillis(), client, record.action(), "OK", record.revision(), false));
+        }
+    }
+
+    /** Records the end of a lease that this member has found expired. */
+    public void leaseExpired(Revocation ended) {
+        if (isEnabled()) {
+            add(AuditRecord.of(ended, AuditRecord.Client.SERVER, "LeaseExpiry"));
+        }
+    }
+
+    private void add(List<AuditFormat.Content> lines, Runnable respond) {
+        if (settings.sync()) {
+            enqueue(lines, respond);
+        } else {
+            offer(lines);
+            respond.run();
+        }
+    }
+
+    private void offer(List<AuditFormat.Content> lines) {
+        if (isFull()) {
+            dropped.incrementAndGet();
+            metrics.auditDropped.increment();
+            schedule();
+        } else {
+            enqueue(lines, null);
         }
     }
 
@@ -130,15 +215,18 @@ public final class AuditLog implements AutoCloseable {
         return queuedBytes.get() > QUEUED_BYTES_MAX;
     }
 
-    private void enqueue(AuditRecord record, @Nullable Runnable whenDurable) {
-        long bytes = (long) RECORD_OVERHEAD_BYTES + record.action().subject().length();
-        for (AuditRecord.Keys keys : record.action().keys()) {
-            bytes += RECORD_OVERHEAD_BYTES
-                    + keys.range().start().size()
-                    + keys.range().rangeEnd().size();
+    private void enqueue(List<AuditFormat.Content> lines, @Nullable Runnable whenDurable) {
+        for (int i = 0; i < lines.size(); i++) {
+            AuditRecord.Action action = lines.get(i).record().action();
+            long bytes = (long) RECORD_OVERHEAD_BYTES + action.subject().length();
+            for (AuditRecord.Keys keys : action.keys()) {
+                bytes += RECORD_OVERHEAD_BYTES
+                        + keys.range().start().size()
+                        + keys.range().rangeEnd().size();
+            }
+            queuedBytes.addAndGet(bytes);
+            queue.add(new Pending(lines.get(i), bytes, i == lines.size() - 1 ? whenDurable : null));
         }
-        queuedBytes.addAndGet(bytes);
-        queue.add(new Pending(record, bytes, whenDurable));
         schedule();
     }
 
@@ -161,10 +249,8 @@ public final class AuditLog implements AutoCloseable {
         long missed = dropped.getAndSet(0);
         if (missed > 0) {
             var action = new AuditRecord.Action(AuditSettings.Kind.ADMIN, DROPPED, List.of(), missed + " calls", 0);
-            queue.add(new Pending(
-                    new AuditRecord(System.currentTimeMillis(), AuditRecord.Client.SERVER, action, "", 0, false),
-                    0,
-                    null));
+            AuditFormat.complete(AuditRecord.of(AuditRecord.Client.SERVER, action, ""))
+                    .forEach(line -> queue.add(new Pending(line, 0, null)));
         }
         boolean more = !queue.isEmpty();
         while (more) {
@@ -180,9 +266,9 @@ public final class AuditLog implements AutoCloseable {
         while (lines.length() < BATCH_CHARS_MAX && !queue.isEmpty()) {
             Pending pending = queue.remove();
             batch.add(pending);
-            line = line.next(pending.record());
+            line = line.next(pending.content());
             String text = line.text();
-            recent.add(pending.record(), text);
+            recent.add(pending.content().record(), text);
             lines.append(text).append('\n');
         }
         if (file == null) {
@@ -191,6 +277,9 @@ public final class AuditLog implements AutoCloseable {
             return false;
         }
         last = line;
+        if (head != null) {
+            head.write(line);
+        }
         batch.forEach(this::release);
         return lines.length() >= BATCH_CHARS_MAX;
     }
@@ -210,16 +299,16 @@ public final class AuditLog implements AutoCloseable {
         while (true) {
             try {
                 to.append(lines, last);
-                failing = false;
+                failure = "";
                 return true;
             } catch (IOException e) {
-                if (!failing) {
+                if (failure.isEmpty()) {
                     LOG.atError()
                             .setMessage("failed to write the audit; retrying")
                             .addKeyValue("error", FileFailures.text(e))
                             .log();
                 }
-                failing = true;
+                failure = FileFailures.text(e);
                 if (writer.isShutdown()) {
                     return false;
                 }
@@ -231,9 +320,11 @@ public final class AuditLog implements AutoCloseable {
     /** Writes the queued records, and logs the last hash, by which a file that was cut short is found later. */
     @Override
     public void close() {
+        countRefusals();
         writer.shutdown();
-        try (file) {
-            if (!writer.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS) || failing) {
+        try (head;
+                file) {
+            if (!writer.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS) || !failure.isEmpty()) {
                 LOG.error("closing the audit with unwritten records");
             }
         } catch (IOException e) {

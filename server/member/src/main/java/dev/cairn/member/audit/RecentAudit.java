@@ -46,11 +46,7 @@ public final class RecentAudit {
                 ofConsole.add(line);
             }
             long revision = record.revision();
-            // The end of a lease without keys has the revision of an earlier write.
-            if (revision > 0
-                    && (record.wrote()
-                            || (record.action().endedLease() != 0
-                                    && authorOf(revision).isEmpty()))) {
+            if (record.wrote()) {
                 if (authors == null) {
                     authors = new Author[REVISIONS_MAX];
                 }

@@ -1,5 +1,7 @@
 package dev.cairn.member.lease;
 
+import dev.cairn.member.api.Revocation;
+import java.util.function.Consumer;
 import com.google.protobuf.MessageLite;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.member.api.Completion;
@@ -50,7 +52,7 @@ public final class LeaseExpiry implements ExpirySink {
     private final AtomicInteger checkpoints = new AtomicInteger();
     private final AtomicBoolean asking = new AtomicBoolean();
     private final NanoClock clock;
-    private final LongConsumer onRevoked;
+    private final Consumer<Revocation> onRevoked;
     private volatile long confirmedNanos;
 
     /**
@@ -66,7 +68,7 @@ public final class LeaseExpiry implements ExpirySink {
             LongSupplier promotedTerm,
             Runnable wake,
             NanoClock clock,
-            LongConsumer onRevoked) {
+            Consumer<Revocation> onRevoked) {
         this.clock = clock;
         this.onRevoked = onRevoked;
         this.confirmedNanos = clock.nanos() - CONFIRMED_NANOS;
@@ -88,7 +90,7 @@ public final class LeaseExpiry implements ExpirySink {
         propose(
                 InternalRaftRequest.newBuilder()
                         .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease)),
-                () -> onRevoked.accept(lease),
+                result -> onRevoked.accept(Revocation.of(lease, result)),
                 () -> {
                     if (round.leave(clock.nanos())) {
                         wake.run();
@@ -115,17 +117,17 @@ public final class LeaseExpiry implements ExpirySink {
         propose(
                 InternalRaftRequest.newBuilder()
                         .setLeaseCheckpoint(LeaseCheckpointRequest.newBuilder().addCheckpoints(checkpoint)),
-                () -> {},
+                result -> {},
                 checkpoints::decrementAndGet);
         return true;
     }
 
-    private void propose(InternalRaftRequest.Builder request, Runnable applied, Runnable settled) {
+    private void propose(InternalRaftRequest.Builder request, Consumer<MessageLite> applied, Runnable settled) {
         long term = promotedTerm.getAsLong();
         proposer.propose(request, new Completion<MessageLite>() {
             @Override
-            public void complete(MessageLite ignored) {
-                applied.run();
+            public void complete(MessageLite result) {
+                applied.accept(result);
                 settled.run();
             }
 

@@ -1,5 +1,6 @@
 package dev.cairn.member.apply;
 
+import dev.cairn.member.api.Revocation;
 import static dev.cairn.member.apply.ApplyFixture.PENDING;
 import static dev.cairn.member.apply.ApplyFixture.bytes;
 import static dev.cairn.member.apply.ApplyFixture.delete;
@@ -120,7 +121,7 @@ class ApplierTest {
         member.apply(put("b", 8));
         member.apply(put("c", 7));
         assertThat(member.apply(revoke(7)))
-                .isEqualTo(LeaseRevokeResponse.newBuilder().setHeader(header(5)).build());
+                .isEqualTo(new Revocation(7, List.of(bytes("a"), bytes("c")), 5).toResult());
         assertThat(member.contents()).containsExactly("b=");
         assertThat(member.apply(revoke(7))).isEqualTo(EtcdError.LEASE_NOT_FOUND);
     }

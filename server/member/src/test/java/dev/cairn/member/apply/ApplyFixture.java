@@ -91,6 +91,7 @@ final class ApplyFixture implements AutoCloseable {
                 new AuthApplier(users, new RequestAuthorizer(leaseKeys), tokens, store::currentRevision),
                 id -> id == 0 ? null : proposer,
                 () -> noSpaceAlarmsProposed++,
+                (user, revocation) -> {},
                 new ApplyMeter(new Metrics().server, Duration.ofMinutes(1)),
                 () -> 0);
     }

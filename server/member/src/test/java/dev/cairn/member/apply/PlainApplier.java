@@ -51,6 +51,7 @@ public final class PlainApplier {
                 auth,
                 proposers,
                 () -> {},
+                (user, revocation) -> {},
                 new ApplyMeter(new Metrics().server, Duration.ofSeconds(1)),
                 NanoClock.SYSTEM);
     }

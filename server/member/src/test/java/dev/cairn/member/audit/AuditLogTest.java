@@ -1,5 +1,10 @@
 package dev.cairn.member.audit;
 
+import dev.cairn.member.api.Revocation;
+import java.util.stream.IntStream;
+import java.util.Collections;
+import java.util.zip.GZIPOutputStream;
+import java.io.OutputStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -28,14 +33,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AuditLogTest {
     private final Metrics metrics = new Metrics();
     private final Path file;
+    private final Path member;
 
     AuditLogTest(@TempDir Path directory) throws IOException {
+        member = directory;
         file = Files.createDirectory(directory.resolve("audit")).resolve("calls (1).log");
     }
 
     private AuditLog open(boolean sync, long bytesMax) throws IOException {
         return new AuditLog(
                 new AuditSettings(true, file, List.of(), sync, bytesMax, 2),
+                member,
                 metrics.cairn,
                 Executors.newSingleThreadExecutor());
     }
@@ -100,6 +108,133 @@ class AuditLogTest {
         assertThat(Files.readString(file)).startsWith("{\"seq\":2,");
     }
 
+    private Path sibling(String suffix) {
+        return file.resolveSibling(file.getFileName() + suffix);
+    }
+
+    @Test
+    void shouldFollowAFileThatLogrotateMovesAndCompresses() throws IOException {
+        try (AuditLog audit = open(true, Long.MAX_VALUE)) {
+            add(audit, "a").join();
+            try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(sibling(".2.gz")))) {
+                Files.copy(file, out);
+            }
+            Files.delete(file);
+            add(audit, "b").join();
+            Files.move(file, sibling(".1"));
+            Files.createFile(file);
+            add(audit, "c").join();
+        }
+        Files.move(file, sibling("-20260102"));
+        write(1, Long.MAX_VALUE);
+
+        assertThat(Files.readString(file)).startsWith("{\"seq\":4,").hasLineCount(1);
+        assertThat(AuditVerifier.verify(file, null))
+                .extracting(AuditVerifier.Result::first, AuditVerifier.Result::last)
+                .containsExactly(1L, 4L);
+        Path elsewhere = Files.move(sibling(".1"), member.resolve("old"));
+        assertThatThrownBy(() -> AuditVerifier.verify(file, null)).hasMessageContaining("found seq 3 instead of 2");
+        assertThat(AuditVerifier.verify(file, List.of(elsewhere), 0, null).last())
+                .isEqualTo(4);
+    }
+
+    @Test
+    void shouldNotCallAnEmptyOrDeletedChainIntact() throws IOException {
+        write(2, Long.MAX_VALUE);
+        Files.writeString(file, "");
+        assertThatThrownBy(() -> AuditVerifier.verify(file, null)).hasMessageContaining("has no lines");
+
+        write(1, Long.MAX_VALUE);
+
+        assertThatThrownBy(() -> AuditVerifier.verify(file, null)).hasMessageContaining("found seq 3 instead of 1");
+        assertThat(AuditVerifier.verify(file, List.of(), 3, null).first()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldShowLinesThatWereCutOffWhileTheMemberWasDown() throws IOException {
+        write(3, Long.MAX_VALUE);
+        Files.write(file, Files.readAllLines(file).subList(0, 1));
+        write(2, Long.MAX_VALUE);
+        Files.writeString(file, Files.readString(file).replace("/key%0A1", "/other"));
+
+        assertThatThrownBy(() -> AuditVerifier.verify(file, null))
+                .hasMessageContainingAll(":2: found seq 4 instead of 2", ":3: wrong hash");
+    }
+
+    @Test
+    void shouldNotCallARestartedChainIntact() throws IOException {
+        write(2, Long.MAX_VALUE);
+        Files.move(file, sibling(".1"));
+        Files.delete(member.resolve("audit-head"));
+        write(1, Long.MAX_VALUE);
+
+        assertThatThrownBy(() -> AuditVerifier.verify(file, null)).hasMessageContaining("started again");
+    }
+
+    private static AuditRecord refusal(String address) {
+        KeyRange wide = KeyRange.ofPrefix(ByteString.copyFromUtf8("\1".repeat(5000)));
+        List<AuditRecord.Keys> keys = Collections.nCopies(256, new AuditRecord.Keys("delete", wide));
+        return AuditRecord.of(
+                new AuditRecord.Client("", "", address, "grpc"),
+                new AuditRecord.Action(AuditSettings.Kind.WRITE, "Txn", keys, "\1".repeat(5000), 0),
+                "PERMISSION_DENIED");
+    }
+
+    @Test
+    void shouldCountAFloodOfRefusalsWithoutHidingThoseOfOthers() throws IOException {
+        try (AuditLog audit = open(false, Long.MAX_VALUE)) {
+            for (int port = 0; port < 1000; port++) {
+                audit.addRefused(refusal("127.0.0.1:" + port), () -> {});
+            }
+            audit.addRefused(refusal("127.0.0.2:1"), () -> {});
+            audit.countRefusals();
+            for (int port = 0; port < 5; port++) {
+                audit.addRefused(refusal("127.0.0.1:" + port), () -> {});
+            }
+        }
+
+        assertThat(Files.readAllLines(file))
+                .hasSize(RefusalLimit.BURST_LINES + 4)
+                .allMatch(line -> line.length() < 2500);
+        assertThat(Files.readString(file)).contains("127.0.0.2:1", "\"970 calls\"", "\"4 calls\"", "\"more_keys\":254");
+        assertThat(metrics.cairn.auditRefusalsCounted.value()).isEqualTo(974);
+    }
+
+    @Test
+    void shouldBoundTheRefusalsOfManyHosts() {
+        RefusalLimit limit = new RefusalLimit();
+
+        assertThat(IntStream.range(0, 5000).filter(host -> limit.admits(refusal(host + ":1").client())))
+                .hasSize(RefusalLimit.SOURCES_MAX + RefusalLimit.BURST_LINES);
+    }
+
+    @Test
+    void shouldNameEveryKeyOfALargeLease() throws IOException {
+        List<ByteString> keys = IntStream.range(0, 600)
+                .mapToObj(i -> ByteString.copyFromUtf8("/key/" + i + "."))
+                .toList();
+        try (AuditLog audit = open(false, Long.MAX_VALUE)) {
+            audit.leaseExpired(new Revocation(7, keys, 9));
+        }
+
+        assertThat(Files.readString(file))
+                .hasLineCount(3)
+                .contains(keys.stream().map(ByteString::toStringUtf8).toList());
+    }
+
+    @Test
+    void shouldEscapeControlAndDirectionCharactersInAllTexts() throws IOException {
+        String name = "é\u202e\u009b\u007f\u001b%";
+        try (AuditLog audit = open(false, Long.MAX_VALUE)) {
+            audit.add(AuditRecord.of(
+                    new AuditRecord.Client(name, name, "", "grpc"),
+                    new AuditRecord.Action(AuditSettings.Kind.ADMIN, "UserAdd", List.of(), name, 0),
+                    name));
+        }
+
+        assertThat(Files.readString(file).split("é%E2%80%AE%C2%9B%7F%1B%25")).hasSize(5);
+    }
+
     @Test
     void shouldFindEveryRemovedLineAndEveryChangedByte() throws IOException {
         write(3, Long.MAX_VALUE);
@@ -156,7 +291,7 @@ class AuditLogTest {
         CompletableFuture<Void> disk = new CompletableFuture<>();
         writer.execute(disk::join);
         try (AuditLog audit = new AuditLog(
-                new AuditSettings(true, file, List.of(), false, Long.MAX_VALUE, 0), metrics.cairn, writer)) {
+                new AuditSettings(true, file, List.of(), false, Long.MAX_VALUE, 0), member, metrics.cairn, writer)) {
             for (int i = 0; i < 100; i++) {
                 assertThat(add(audit, "k".repeat(1 << 20))).isDone();
             }
@@ -176,7 +311,9 @@ class AuditLogTest {
         "ada, WRITE, /lea, true",
         "ada, READ, /secrets/x, true",
         "ada, READ, /, true",
-        "a b, READ, /secrets/x, false"
+        "a b, READ, /secrets/x, false",
+        "ada, READ, /_cairn/v2/keys/secrets/x, true",
+        "ada, WRITE, /v2/keys/leases/x, true"
     })
     void shouldFollowTheFirstRuleThatMatches(String user, AuditSettings.Kind kind, String prefix, boolean recorded)
             throws ConfigException {
@@ -187,7 +324,7 @@ class AuditLogTest {
         AuditRecord call = call(user, kind, prefix);
 
         assertThat(new AuditRules(new AuditSettings(true, null, rules, false, 1, 0))
-                        .records(call.client(), call.action()))
+                        .records(call))
                 .isEqualTo(recorded);
     }
 }

@@ -1,22 +1,45 @@
 package dev.cairn.v2.admin;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.member.audit.AuditLog;
 import dev.cairn.member.audit.AuditRecord;
-import dev.cairn.mvcc.KeyRange;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
-/** Records the requests of the v2 API in the audit, each with its path as the key. Thread-safe. */
-public record AuditedHandler(HttpHandler pages, Requesters requesters, AuditLog audit) implements HttpHandler {
+/**
+ * Records the requests of the v2 API in the audit, and their logins. Thread-safe.
+ *
+ * <p>Each request brings its password. A wrong one is always recorded; the right one once for a connection, and again
+ * after as long as a token of v3 lasts by default.
+ */
+public final class AuditedHandler implements HttpHandler {
+    private static final long LOGIN_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final int LOGINS_MAX = 4096;
+
+    private final HttpHandler pages;
+    private final Requesters requesters;
+    private final AuditLog audit;
+    private final Object lock = new Object();
+
+    /** When the latest logins were recorded, the oldest first. Guarded by the lock. */
+    private final Map<AuditRecord.Client, Long> logins = new LinkedHashMap<>();
+
+    public AuditedHandler(HttpHandler pages, Requesters requesters, AuditLog audit) {
+        this.pages = pages;
+        this.requesters = requesters;
+        this.audit = audit;
+    }
+
     @Override
     public boolean respondsEarly(HttpRequest head) {
         return pages.respondsEarly(head);
@@ -30,43 +53,61 @@ public record AuditedHandler(HttpHandler pages, Requesters requesters, AuditLog 
         }
         return requesters
                 .identify(request)
-                .thenComposeAsync(
-                        who -> handle(
-                                request,
-                                connection,
-                                AuditInterceptor.client(
-                                        who.identity().username(),
-                                        connection.session(),
-                                        connection.remoteAddress(),
-                                        "v2")),
-                        connection.eventLoop());
+                .thenComposeAsync(who -> handle(request, connection, who), connection.eventLoop());
     }
 
-    private CompletionStage<HttpResponse> handle(
-            HttpRequest request, HttpConnection connection, AuditRecord.Client client) {
-        AuditRecord.Action action = actionOf(request);
-        if (audit.isBlocked() && audit.records(client, action)) {
+    private CompletionStage<HttpResponse> handle(HttpRequest request, HttpConnection connection, Requester who) {
+        AuditRecord.Client client = AuditInterceptor.client(
+                who.identity().username(), connection.session(), connection.remoteAddress(), AuditRecord.Client.V2);
+        AuditedRequest asked = new AuditedRequest(request);
+        AuditRecord.Action login = loginOf(request, who);
+        if (audit.blocks(client, asked.action()) || (login != null && audit.blocks(client, login))) {
+            audit.addRefused(AuditRecord.of(client, asked.action(), "HTTP 503"), () -> {});
             return CompletableFuture.completedFuture(Replies.refusal(503, AuditInterceptor.BLOCKED));
+        }
+        CompletableFuture<Void> loginRecorded = new CompletableFuture<>();
+        if (login != null && who.kind() != Requester.Kind.USER) {
+            audit.addRefused(AuditRecord.of(client, login, "HTTP 401"), () -> loginRecorded.complete(null));
+        } else if (login != null && isNewLogin(client)) {
+            audit.add(AuditRecord.of(client, login, "OK"), () -> loginRecorded.complete(null));
+        } else {
+            loginRecorded.complete(null);
         }
         CompletionStage<HttpResponse> responded = pages.handle(request);
         CompletableFuture<Void> recorded = new CompletableFuture<>();
         responded.whenComplete((response, failure) -> {
-            String outcome = "HTTP " + (response == null ? 500 : response.status());
-            audit.add(
-                    new AuditRecord(System.currentTimeMillis(), client, action, outcome, 0, false),
-                    () -> recorded.complete(null));
+            AuditRecord record = asked.record(client, response);
+            if (response != null && response.status() >= 300 && response.status() < 500) {
+                audit.addRefused(record, () -> recorded.complete(null));
+            } else {
+                audit.add(record, () -> recorded.complete(null));
+            }
         });
-        return recorded.thenComposeAsync(done -> responded, connection.eventLoop());
+        return CompletableFuture.allOf(loginRecorded, recorded)
+                .thenComposeAsync(done -> responded, connection.eventLoop());
     }
 
-    private static AuditRecord.Action actionOf(HttpRequest request) {
-        boolean reads = List.of("GET", "HEAD", "OPTIONS").contains(request.method());
-        AuditSettings.Kind change =
-                request.path().startsWith("/v2/keys") ? AuditSettings.Kind.WRITE : AuditSettings.Kind.ADMIN;
-        // A request for a directory may concern all below it.
-        var keys = new AuditRecord.Keys(
-                reads ? "get" : request.method().toLowerCase(Locale.ROOT),
-                KeyRange.ofPrefix(ByteString.copyFromUtf8(request.path())));
-        return new AuditRecord.Action(reads ? AuditSettings.Kind.READ : change, request.method(), List.of(keys), "", 0);
+    /** Null if no password was checked. */
+    private static AuditRecord.@Nullable Action loginOf(HttpRequest request, Requester who) {
+        String name = Requesters.nameIn(request);
+        return name == null || who.kind() == Requester.Kind.AUTH_DISABLED
+                ? null
+                : new AuditRecord.Action(AuditSettings.Kind.LOGIN, "Authenticate", List.of(), "name=" + name, 0);
+    }
+
+    private boolean isNewLogin(AuditRecord.Client client) {
+        long nowNanos = System.nanoTime();
+        synchronized (lock) {
+            Long recordedNanos = logins.get(client);
+            if (recordedNanos != null && nowNanos - recordedNanos < LOGIN_NANOS) {
+                return false;
+            }
+            logins.remove(client);
+            logins.put(client, nowNanos);
+            if (logins.size() > LOGINS_MAX) {
+                logins.remove(logins.keySet().iterator().next());
+            }
+            return true;
+        }
     }
 }

@@ -82,6 +82,13 @@ public final class Requesters {
         });
     }
 
+    /** The user that the request claims to be by a password; null if it has none. */
+    static @Nullable String nameIn(HttpRequest request) {
+        String header = request.header("authorization");
+        NameAndPassword given = header == null ? null : decode(header);
+        return given == null ? null : given.name();
+    }
+
     private static Requester impostor() {
         return new Requester(Requester.Kind.INVALID_CREDENTIALS, AuthInfo.NONE);
     }

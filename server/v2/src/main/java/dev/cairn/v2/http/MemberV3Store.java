@@ -1,5 +1,11 @@
 package dev.cairn.v2.http;
 
+import java.util.List;
+import dev.cairn.config.AuditSettings;
+import dev.cairn.v2.Layout;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.member.audit.AuditRecord;
+import dev.cairn.member.audit.AuditLog;
 import dev.cairn.rpc.Outcomes;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberStatus;
@@ -43,12 +49,14 @@ public final class MemberV3Store implements V3Store {
     private final MemberStatus status;
     private final Executor callbacks;
     private final Executor readers;
+    private final AuditLog audit;
 
     /**
      * @param callbacks runs the callbacks of the calls
      * @param readers runs long tasks; bounded, rejects tasks when it is full
      */
-    public MemberV3Store(MemberCalls calls, MemberStatus status, Executor callbacks, Executor readers) {
+    public MemberV3Store(MemberCalls calls, MemberStatus status, Executor callbacks, Executor readers, AuditLog audit) {
+        this.audit = audit;
         this.calls = calls;
         this.status = status;
         this.callbacks = callbacks;
@@ -136,6 +144,14 @@ public final class MemberV3Store implements V3Store {
                         // The lease expires by itself.
                     }
                 });
+    }
+
+    @Override
+    public void swept(String directory, long revision) {
+        var keys = new AuditRecord.Keys(
+                "delete", new KeyRange(Layout.directory(directory), Layout.directoryEnd(directory)));
+        var action = new AuditRecord.Action(AuditSettings.Kind.WRITE, "DirectoryExpiry", List.of(keys), "", 0);
+        audit.add(new AuditRecord(System.currentTimeMillis(), AuditRecord.Client.SERVER, action, "OK", revision, true));
     }
 
     @Override
