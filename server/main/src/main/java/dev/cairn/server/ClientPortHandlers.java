@@ -152,6 +152,16 @@ final class ClientPortHandlers {
         }
 
         @Override
+        public boolean needsAudit() {
+            return config.audit().sync();
+        }
+
+        @Override
+        public boolean isAuditBlocked() {
+            return server.audit().isBlocked();
+        }
+
+        @Override
         public boolean isReplica() {
             return config.replica();
         }

@@ -497,6 +497,10 @@ public final class EtcdServer implements AutoCloseable {
         return v2Api == null ? pages : v2Api.audited(pages);
     }
 
+    AuditLog audit() {
+        return administration.audit;
+    }
+
     /** Creates spans for calls. */
     Tracing tracing() {
         return tracing;

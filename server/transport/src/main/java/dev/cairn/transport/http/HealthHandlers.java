@@ -31,6 +31,8 @@ import org.slf4j.LoggerFactory;
  * <p>A replica passes {@code non_learner}. Its lag must be bounded: for {@code /health} wherever that needs a leader,
  * and for the additional check {@code replica_lag} of {@code /readyz}.
  *
+ * <p>With {@code --audit-sync}, {@code /readyz} also has the check {@code audit}.
+ *
  * <p>Each check of the last two pages also has its own page below them. On the pages with several checks,
  * {@code exclude=<check>} skips one and {@code verbose} lists them all.
  */
@@ -77,6 +79,9 @@ public final class HealthHandlers {
                 new ArrayList<>(List.of("data_corruption", "serializable_read", "linearizable_read", "non_learner"));
         if (source.isReplica()) {
             ready.add("replica_lag");
+        }
+        if (source.needsAudit()) {
+            ready.add("audit");
         }
         addChecks(router, "readyz", ready);
     }
@@ -193,6 +198,7 @@ public final class HealthHandlers {
                 CompletableFuture.completedFuture(source.excessiveLag()
                         .map(lag -> "up to " + lag.toMillis() + "ms behind the leader")
                         .orElse(""));
+            case "audit" -> CompletableFuture.completedFuture(source.isAuditBlocked() ? "cannot be written" : "");
             default -> throw new IllegalArgumentException("unknown check " + check);
         };
     }

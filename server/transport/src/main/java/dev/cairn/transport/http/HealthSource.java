@@ -21,6 +21,16 @@ public interface HealthSource {
 
     boolean isLearner();
 
+    /** Whether the member refuses calls while it cannot write its audit. */
+    default boolean needsAudit() {
+        return false;
+    }
+
+    /** Whether it does so now. */
+    default boolean isAuditBlocked() {
+        return false;
+    }
+
     /** Whether the member has {@code --replica}, and so serves clients as a learner too. */
     default boolean isReplica() {
         return false;
