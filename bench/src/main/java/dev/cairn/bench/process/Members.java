@@ -1,5 +1,7 @@
 package dev.cairn.bench.process;
 
+import dev.cairn.proto.etcdserverpb.MemberAddRequest;
+import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
@@ -26,12 +28,14 @@ import org.jspecify.annotations.Nullable;
 public final class Members implements Channels, AutoCloseable {
     private static final int LARGEST_ANSWER_BYTES = 512 << 20;
     private static final int STATUS_LIMIT_SECONDS = 2;
+    private static final long ADD_PAUSE_MILLIS = 500;
 
     private final Setting setting;
     private final Certificates certificates;
     private final Path directory;
     private final List<Server> all = new ArrayList<>();
     private final @Nullable SslContext tls;
+    private String initialCluster = "";
     private double startMillis;
     private @Nullable DiskLimit limit;
 
@@ -69,11 +73,12 @@ public final class Members implements Channels, AutoCloseable {
                     .append('=')
                     .append(ports.get(i).peerUrl());
         }
+        initialCluster = cluster.toString();
         List<String> further = certificates.serverFlags();
         for (int i = 0; i < ports.size(); i++) {
             String name = "m" + i;
             all.add(new Server(
-                    setting, binary, directory.resolve(name), name, ports.get(i), cluster.toString(), further));
+                    setting, binary, directory.resolve(name), name, ports.get(i), initialCluster, further));
         }
         for (Server server : all) {
             if (setting.isKubernetes()) {
@@ -91,6 +96,33 @@ public final class Members implements Channels, AutoCloseable {
         if (all.size() > 1) {
             awaitAgreement();
         }
+    }
+
+    /** Adds a replica and returns when it serves. It is not one of {@link #all}; the caller must close it. */
+    public Server addReplica(Path binary) throws IOException {
+        Ports ports = Ports.free(setting).get(0);
+        MemberAddRequest add = MemberAddRequest.newBuilder()
+                .addPeerURLs(ports.peerUrl())
+                .setIsLearner(true)
+                .build();
+        ManagedChannel channel = open(first());
+        try {
+            Waiting.until("the cluster to accept a learner", ADD_PAUSE_MILLIS, () -> {
+                try {
+                    return ClusterGrpc.newBlockingStub(channel).memberAdd(add).hasMember();
+                } catch (StatusRuntimeException notConnectedLongEnough) {
+                    return false;
+                }
+            });
+        } finally {
+            channel.shutdownNow();
+        }
+        List<String> further = new ArrayList<>(certificates.serverFlags());
+        further.add("--replica");
+        String cluster = initialCluster + ",replica=" + ports.peerUrl();
+        Server replica = new Server(setting, binary, directory.resolve("replica"), "replica", ports, cluster, further);
+        replica.start();
+        return replica;
     }
 
     /** Whether the server answers a linearizable read. */
