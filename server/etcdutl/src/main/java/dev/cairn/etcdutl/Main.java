@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
             ExportCommand.class,
             HashKvCommand.class,
             QuotaCommand.class,
+            RecoverCommand.class,
             SnapshotCommand.class,
             TopCommand.class,
             CommandLine.HelpCommand.class,

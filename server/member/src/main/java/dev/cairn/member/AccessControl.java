@@ -32,13 +32,13 @@ public final class AccessControl {
         this.tokens = tokens;
         this.lessor = lessor;
         status = replication.status();
-        authorizer = authorizer(() -> {});
+        authorizer = authorizer(lessor, () -> {});
         waits = new AppliedIndexWaits(status, replication.requestTimeout().toMillis());
         access = access(tokens, config.clientCertAuth());
     }
 
     /** @param before attaches the keys to their leases, if the caller is allowed to do that */
-    private RequestAuthorizer authorizer(Runnable before) {
+    static RequestAuthorizer authorizer(Lessor lessor, Runnable before) {
         return new RequestAuthorizer(new LeaseKeys() {
             @Override
             public @Nullable List<ByteString> attachedKeys(long lease) {
@@ -83,7 +83,7 @@ public final class AccessControl {
     AuthApplier applier(MvccStore store) {
         // The apply loop cannot wait until keys are attached to their leases, so it attaches them first: every member
         // must decide alike on this entry and on those after it.
-        return new AuthApplier(users, authorizer(store::attachAll), tokens, store::currentRevision);
+        return new AuthApplier(users, authorizer(lessor, store::attachAll), tokens, store::currentRevision);
     }
 
     /** Called on the apply loop after an entry has been applied. */

@@ -1,5 +1,11 @@
 package dev.cairn.files;
 
+import java.util.stream.Stream;
+import java.util.Comparator;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.LinkOption;
+import java.nio.file.Files;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -13,6 +19,27 @@ public final class Directories {
     public static void sync(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
+        }
+    }
+
+    /** Creates a directory and its missing parents, for their owner only. */
+    public static void createPrivate(Path directory) throws IOException {
+        if (Files.exists(directory) && !Files.isDirectory(directory)) {
+            throw new NotDirectoryException(directory.toString());
+        }
+        Files.createDirectories(
+                directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
+
+    /** Deletes a file, or a directory with its content, if it exists. Does not follow links. */
+    public static void deleteTree(Path root) throws IOException {
+        if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
+            return;
+        }
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
         }
     }
 }

@@ -46,6 +46,11 @@ public final class MemberCheck {
         new MemberCheck(member, findings).run();
     }
 
+    /** Checks only the store, which must exist. Returns its last entry; null when it is damaged. */
+    public static @Nullable AppliedState store(StoppedMember member, Findings findings) throws IOException {
+        return new MemberCheck(member, findings).store();
+    }
+
     private void run() throws IOException {
         AppliedState applied = content();
         Log log = log(applied == null ? 0 : applied.index());

@@ -1,5 +1,6 @@
 package dev.cairn.backup.directory;
 
+import dev.cairn.member.api.Runbook;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.StartException;
 import java.io.IOException;
@@ -27,9 +28,14 @@ import org.slf4j.LoggerFactory;
  *         db.taken-over        the imported database of an etcd that ran here before
  *     lmdb/                    the store
  *     lmdb.&lt;n&gt;.tmp/            a store that is being built; deleted after a crash
+ *     recovering               exists while etcdutl recover exchanges the files
+ *     before-recover-&lt;time&gt;/   the files that it has replaced
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
+    /** While this file exists in the member's directory, old and new files may be mixed there. */
+    public static final String RECOVERING = "recovering";
+
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final Set<PosixFilePermission> PRIVATE = PosixFilePermissions.fromString("rwx------");
     private static final long LOCK_NOTICE_SECONDS = 10;
@@ -61,7 +67,13 @@ public final class DataDirectory implements AutoCloseable {
                     member.resolve("lock"),
                     Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-            return new DataDirectory(member, walDir, file, await(file, member));
+            DataDirectory directory = new DataDirectory(member, walDir, file, await(file, member));
+            if (Files.exists(member.resolve(RECOVERING))) {
+                directory.close();
+                throw new StartException("a recovery of the data directory was interrupted; finish it with"
+                        + " 'etcdutl recover --yes " + dataDir + "'; see " + Runbook.LOST_QUORUM.link());
+            }
+            return directory;
         } catch (IOException e) {
             throw new StartException("cannot access data directory: " + FileFailures.text(e), e);
         }

@@ -1,5 +1,7 @@
 package dev.cairn.backup.directory;
 
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.api.Runbook;
 import com.google.protobuf.ByteString;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -30,14 +32,19 @@ public final class ForceNewCluster {
      *
      * @param applied the members according to the store
      * @param unapplied the entries after the applied index
+     * @throws StartException when this member is a learner, so that no voter would be left
      */
     public static List<Entry> entries(
-            Cluster.View applied, List<Entry> unapplied, long self, long term, long lastIndex) {
+            Cluster.View applied, List<Entry> unapplied, long self, long term, long lastIndex)
+            throws StartException {
+        Member member = applied.member(self);
+        boolean learner = member != null && member.learner();
         TreeSet<Long> others = new TreeSet<>(Long::compareUnsigned);
         applied.members().stream().map(Member::id).forEach(others::add);
         for (Entry entry : unapplied) {
             if (entry.type() == EntryType.CONF_CHANGE) {
                 ConfChange change = ConfChangeFormat.decode(entry.data());
+                learner &= change.nodeId() != self || change.type() != ConfChangeType.ADD_NODE;
                 switch (change.type()) {
                     case ADD_NODE, ADD_LEARNER_NODE -> others.add(change.nodeId());
                     case REMOVE_NODE -> others.remove(change.nodeId());
@@ -46,6 +53,10 @@ public final class ForceNewCluster {
                     }
                 }
             }
+        }
+        if (learner) {
+            throw new StartException("--force-new-cluster needs a voter, and this member is a learner;"
+                    + " use 'etcdutl recover'; see " + Runbook.LOST_QUORUM.link());
         }
         others.remove(self);
         others.remove(0L);

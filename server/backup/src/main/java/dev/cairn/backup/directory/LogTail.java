@@ -74,6 +74,11 @@ public final class LogTail implements EntrySink {
                 && (first.index() + retained <= applied.index() || bytes > RETAINED_BYTES_MAX);
     }
 
+    /** The place of the entry before the first one that is kept. */
+    public SnapshotMetadata before() {
+        return before;
+    }
+
     /** The entries that the store does not include. */
     public List<Entry> unappliedEntries() {
         return entries.stream().filter(entry -> entry.index() > applied.index()).toList();

@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Quotas.</b> Backups of earlier releases hold quotas as in force. If etcd has applied entries to such a
  * database, it has ignored them, so they are imported as suspended.
  */
-final class DatabaseImport {
+public final class DatabaseImport {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseImport.class);
     private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -83,7 +83,7 @@ final class DatabaseImport {
      * @param into the location of the store
      * @return the last log entry that the database includes
      */
-    static AppliedState run(Path database, StoreOptions into) throws IOException {
+    public static AppliedState run(Path database, StoreOptions into) throws IOException {
         try (BoltFile file = BoltFile.open(database)) {
             checkVersion(database, file);
             try (StoreLoader loader = StoreLoader.open(into)) {

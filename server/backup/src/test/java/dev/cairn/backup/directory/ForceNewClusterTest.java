@@ -1,7 +1,9 @@
 package dev.cairn.backup.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.member.api.StartException;
 import com.google.protobuf.ByteString;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Goal: only the surviving member is left, whether the other members are known from the store or only from the log. */
 class ForceNewClusterTest {
     @Test
-    void shouldRemoveAllOtherMembers() {
+    void shouldRemoveAllOtherMembers() throws StartException {
         Cluster.View applied = new Cluster.View(List.of(member(1), member(2), member(3)), Set.of(), null, null);
         List<Entry> unapplied = List.of(
                 change(11, ConfChangeType.ADD_LEARNER_NODE, 4),
@@ -37,10 +39,21 @@ class ForceNewClusterTest {
     }
 
     @Test
-    void shouldNotChangeASingleMember() {
+    void shouldNotChangeASingleMember() throws StartException {
         Cluster.View applied = new Cluster.View(List.of(member(1)), Set.of(), null, null);
 
         assertThat(ForceNewCluster.entries(applied, List.of(), 1, 5, 13)).isEmpty();
+    }
+
+    @Test
+    void shouldRefuseALearnerUnlessTheLogPromotesIt() throws StartException {
+        Member learner = new Member(2, List.of("http://127.0.0.1:2"), true, "m2", List.of());
+        Cluster.View applied = new Cluster.View(List.of(member(1), learner), Set.of(), null, null);
+
+        assertThatThrownBy(() -> ForceNewCluster.entries(applied, List.of(), 2, 5, 13))
+                .hasMessageContaining("etcdutl recover");
+        assertThat(ForceNewCluster.entries(applied, List.of(change(13, ConfChangeType.ADD_NODE, 2)), 2, 5, 13))
+                .hasSize(1);
     }
 
     private static Member member(long id) {

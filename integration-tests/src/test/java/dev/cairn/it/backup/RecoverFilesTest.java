@@ -1,0 +1,227 @@
+package dev.cairn.it.backup;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.cairn.backup.WorkProgress;
+import dev.cairn.backup.directory.DataDirectory;
+import dev.cairn.backup.directory.StoppedMember;
+import dev.cairn.backup.quorum.Examination;
+import dev.cairn.backup.quorum.QuorumRecovery;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Goal: {@code etcdutl recover} survives its own crash, and uses no damaged file. Method: copies of the data directory
+ * of one member.
+ */
+@Timeout(600)
+class RecoverFilesTest {
+    private static final Duration LIMIT = Duration.ofSeconds(120);
+    private static final String VALUE = "a value that is easy to find";
+    private static final String SEGMENT = "0000000000000000-0000000000000000.wal";
+    private static final String PEER_URL = "--initial-advertise-peer-urls=";
+
+    private static ServerProcess original;
+
+    @TempDir
+    Path directory;
+
+    @BeforeAll
+    static void write(@TempDir Path shared) {
+        original = ServerProcess.start(Programs.ours(), shared);
+        try {
+            Command.run(Command.etcdctl(original, "put", "k", VALUE), LIMIT).success();
+        } finally {
+            original.terminate(LIMIT);
+        }
+    }
+
+    /** The process ends before each step of the exchange in turn, without cleaning up. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldFinishAnInterruptedExchange(boolean separateLog) throws Exception {
+        int step = 0;
+        for (boolean interrupted = true; interrupted; step++) {
+            Path data = copy("step-" + step);
+            Path member = data.resolve("member");
+            Path wal = separateLog
+                    ? Files.move(member.resolve("wal"), directory.resolve("wal-" + step))
+                    : member.resolve("wal");
+            interrupted = !recoverUntil(data, wal, step);
+            if (interrupted) {
+                assertThatThrownBy(() -> DataDirectory.open(data, member, wal)).hasMessageContaining("recover --yes");
+                assertThat(recover(data).err()).contains("a recovery was interrupted");
+                assertThat(recover(data, "--yes").success()).contains("Finished the interrupted recovery");
+            }
+
+            assertThat(check(data, wal)).contains("last index 1,", "revisions up to 1000000002");
+            Path old = setAside(member);
+            assertThat(check(old, separateLog ? setAside(wal) : old.resolve("member/wal")))
+                    .contains("1 keys at revision 2");
+            assertThat(names(member))
+                    .containsOnly(Stream.of(old.getFileName().toString(), "lmdb", "lock", "snap", "wal")
+                            .limit(separateLog ? 4 : 5)
+                            .toArray(String[]::new));
+            Command.run(List.of("rm", "-r", data.toString(), wal.toString(), "-f"), LIMIT).success();
+        }
+        assertThat(step).isGreaterThan(8);
+    }
+
+    /** Returns whether the recovery needed no more than this many steps. */
+    private static boolean recoverUntil(Path data, Path wal, int steps) throws Exception {
+        WorkProgress crash = (step, done, all) -> {
+            if (step.equals("exchanging") && done == steps) {
+                throw new CancellationException();
+            }
+        };
+        try (StoppedMember member = StoppedMember.open(data, Optional.of(wal), LIMIT)) {
+            new QuorumRecovery(member, Examination.of(data, member, false, crash), crash)
+                    .run("default", List.of(original.peerUrl()), 1_000_000_000);
+            return true;
+        } catch (CancellationException e) {
+            return false;
+        }
+    }
+
+    @Test
+    void shouldRecoverAfterItsProcessWasKilled() throws IOException {
+        try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory).reserve()) {
+            Path data = copy("data");
+            Command running = Command.start(List.of(
+                    Programs.ours().resolveSibling("etcdutl").toString(), "recover", "--yes", data.toString()));
+            await().pollInterval(Duration.ofMillis(1))
+                    .atMost(LIMIT)
+                    .until(() -> names(data.resolve("member")).stream().anyMatch(name -> name.contains("recover")));
+            running.kill();
+            running.await(LIMIT);
+
+            recover(data, "--yes").success();
+            assertServes(server);
+        }
+    }
+
+    @Test
+    void shouldUseTheStoreWithoutADamagedLogOnlyWhenTold() throws IOException {
+        try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory).reserve()) {
+            Path data = copy("data");
+            damage(data.resolve("member/wal/" + SEGMENT));
+            Command.Result refused = recover(data, "--yes");
+            assertThat(refused.out()).contains("NOT USABLE: ", SEGMENT, "--without-log uses it alone");
+            assertThat(refused.err()).contains("no directory is usable");
+            assertThat(recover(data, "--yes", "--without-log").err()).contains("give them with --initial-advertise");
+
+            assertThat(recover(data, "--yes", "--without-log", PEER_URL + server.peerUrl()).success())
+                    .contains("Writes that the cluster has acknowledged after term 2");
+            assertServes(server);
+            assertThat(Command.run(Command.etcdctl(server, "member", "list"), LIMIT).success())
+                    .contains(server.peerUrl());
+        }
+    }
+
+    @Test
+    void shouldNotActWhileADamagedDirectoryIsAmongThoseGiven() throws IOException {
+        Path sound = copy("sound one");
+        Path damaged = copy("damaged");
+        damage(damaged.resolve("member/lmdb/data.mdb"));
+        List<String> files = names(sound.resolve("member"));
+
+        assertThat(recover(damaged, sound.toString()).success())
+                .contains("NOT USABLE: " + damaged, "  etcdutl recover --yes '" + sound + "'\n")
+                .doesNotContain("--without-log");
+        assertThat(recover(damaged, sound.toString(), "--yes").err()).contains("nothing was changed");
+        assertThat(names(sound.resolve("member"))).isEqualTo(files);
+    }
+
+    @Test
+    void shouldRefuseWrongArguments() {
+        Path data = original.dataDirectory();
+        assertThat(recover(directory).err()).contains("is not the data directory of a member");
+        assertThat(recover(data, data + "/.").err()).contains("is given twice");
+        assertThat(recover(data, "--bump-revision=0").err()).contains("must be positive");
+        assertThat(recover(data, directory.toString(), "--without-log").err()).contains("one data directory at a time");
+        assertThat(recover(data, PEER_URL + "127.0.0.1").err()).contains("127.0.0.1");
+        assertThat(recover(data, "-w", "json").err()).contains("only has the output format simple");
+    }
+
+    @Test
+    void shouldKeepALinkedLogWhereItIsAndGiveTheFilesToTheOwner() throws IOException {
+        assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+        Path data = copy("data");
+        Path member = data.resolve("member");
+        Path wal = Files.move(member.resolve("wal"), directory.resolve("fast-disk"));
+        Files.createSymbolicLink(member.resolve("wal"), wal);
+        UserPrincipal owner = data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+        Files.setOwner(member, owner);
+
+        recover(data, "--yes").success();
+
+        assertThat(member.resolve("wal")).isSymbolicLink();
+        assertThat(check(data, wal)).contains("last index 1,");
+        for (Path file : List.of(member.resolve("snap/db"), member.resolve("lmdb"), wal.resolve(SEGMENT))) {
+            assertThat(Files.getOwner(file)).isEqualTo(owner);
+        }
+    }
+
+    private static void assertServes(ServerProcess server) {
+        server.start();
+        assertThat(Command.run(Command.etcdctl(server, "get", "k"), LIMIT).success()).contains(VALUE);
+    }
+
+    private Path copy(String name) {
+        Path data = directory.resolve(name);
+        Command.run(List.of("cp", "-a", "--sparse=always", original.dataDirectory().toString(), data.toString()), LIMIT)
+                .success();
+        return data;
+    }
+
+    /** Changes the value wherever the file has it. */
+    private static void damage(Path file) throws IOException {
+        String bytes = Files.readString(file, ISO_8859_1);
+        assertThat(bytes.contains(VALUE)).isTrue();
+        Files.writeString(file, bytes.replace(VALUE, VALUE.replace('v', 'w')), ISO_8859_1);
+    }
+
+    private static Command.Result recover(Path data, String... more) {
+        List<String> arguments = new ArrayList<>(List.of("recover", data.toString()));
+        arguments.addAll(List.of(more));
+        return Etcdutl.ours(arguments.toArray(String[]::new));
+    }
+
+    private static String check(Path data, Path wal) {
+        return Etcdutl.ours("check", data.toString(), "--wal-dir=" + wal).success();
+    }
+
+    private static Path setAside(Path in) throws IOException {
+        return in.resolve(names(in).stream()
+                .filter(name -> name.startsWith("before-recover-"))
+                .findFirst()
+                .orElseThrow());
+    }
+
+    private static List<String> names(Path in) throws IOException {
+        try (Stream<Path> files = Files.list(in)) {
+            return files.map(file -> file.getFileName().toString()).sorted().toList();
+        }
+    }
+}

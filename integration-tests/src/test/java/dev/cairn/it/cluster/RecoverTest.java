@@ -1,0 +1,193 @@
+package dev.cairn.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.FailPointControl;
+import dev.cairn.it.process.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Goal: {@code etcdutl recover} makes a new cluster with all that the newest surviving directory holds. */
+@Tag("cluster")
+@Timeout(600)
+class RecoverTest {
+    private static final long BUMP = 1_000_000_000;
+    private static final String ROOT = "--user=root:secret";
+
+    @TempDir
+    Path directory;
+
+    @Test
+    @MostlyWaits
+    void shouldRecoverTheNewestLogAndKeepTheOldMembersOut() throws IOException {
+        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
+            group.makeLeader(0);
+            Client leader = group.client(0);
+            long oldCluster = leader.status().getHeader().getClusterId();
+            long revoked = leader.grant(600);
+            leader.put("revoked", "v", revoked);
+            group.awaitEqualStores();
+            group.member(2).kill();
+            // From here on the writes reach the log of m1, but not its store.
+            FailPointControl.set(group.member(1), "beforeApplyOneEntryNormal", "sleep(\"10m\")");
+            long lease = leader.grant(600);
+            leader.put("leased", "v", lease);
+            leader.revoke(revoked);
+            long revision = leader.put("team/a", "v", 0);
+            for (String command : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
+                group.ctl(0, command.split(" ")).success();
+            }
+            group.ctl(0, ROOT, "user", "add", "ada:word").success();
+            assertThat(group.ctl(0, "--user=ada:word", "put", "denied", "v").err()).contains("permission denied");
+
+            assertThat(recover(data(group, 1), "--timeout=1ms").err()).contains("in use by a server; stop it first");
+            group.member(0).kill();
+            group.member(1).kill();
+
+            // One directory at a time, as on separate machines.
+            String alone = recover(data(group, 1)).success();
+            assertThat(alone).contains("(m1, voter)", "No usable directory was given of: m0, m2.", "Nothing was changed");
+            assertThat(number(alone, "position: term \\d+, index "))
+                    .isGreaterThan(number(alone, "applied: index "))
+                    .isGreaterThan(number(recover(data(group, 2)).success(), "position: term \\d+, index "));
+            String output = recover("--yes", data(group, 2), data(group, 1)).success();
+            assertThat(output).contains("No acknowledged write", "Recovered " + data(group, 1));
+            assertThat(recover(data(group, 1), data(group, 2)).err()).contains("of different clusters");
+            assertThat(Etcdutl.ours("check", setAside(group.member(1))).success()).contains("sound");
+
+            group.start(1);
+            assertThat(group.ctl(1, "get", "leased").err()).contains("user name is empty");
+            group.ctl(1, ROOT, "auth", "disable").success();
+            Client client = group.client(1);
+            assertThat(client.status().getHeader().getClusterId()).isNotEqualTo(oldCluster);
+            assertThat(client.revision()).isEqualTo(revision + BUMP);
+            assertThat(group.ctl(1, "get", "", "--prefix", "--keys-only").success().lines())
+                    .containsExactly("leased", "", "team/a", "");
+            assertThat(client.timeToLive(lease).getKeysCount()).isOne();
+            assertThat(group.ctl(1, "watch", "leased", "--rev=" + (revision + 1)).err()).contains("compacted");
+
+            // The old members are a quorum of the old cluster, and do not reach the new one.
+            group.start(0, 2);
+            group.ctlUntilDone(0, ROOT, "put", "old", "v");
+            ServerProcess recovered = group.member(1);
+            recovered.await("a refusal", Group.LIMIT, () -> recovered.logTail().contains("cluster ID mismatch"));
+            assertThat(client.values("old", "")).isEmpty();
+            assertThat(group.ctl(1, "member", "list").success().lines()).hasSize(1);
+            group.member(0).kill();
+            group.member(2).kill();
+
+            rejoin(group, 0, output);
+            rejoin(group, 2, output);
+            group.awaitEqualStores();
+            group.member(1).kill();
+            group.client(2).put("new", "v", 0);
+        }
+    }
+
+    /** Runs the steps that the output has for this member. */
+    private static void rejoin(Group group, int member, String output) {
+        List<String> steps = output.lines()
+                .dropWhile(line -> !line.startsWith("To add m" + member))
+                .skip(1)
+                .limit(3)
+                .map(String::strip)
+                .toList();
+        group.member(member).withoutData();
+        String[] add = steps.get(0).split(" ");
+        assertThat(add[1]).isEqualTo("--endpoints=" + group.member(1).clientUrl());
+        group.changeUntilDone(1, Arrays.copyOfRange(add, 2, add.length));
+        group.member(member).withFlags(steps.get(1).replace("start it with", "--name=m" + member).split(" "));
+        group.start(member);
+        assertThat(steps.get(2)).contains("member promote ID");
+        group.changeUntilDone(1, "member", "promote", group.id(member));
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldTurnAStandbyIntoACluster() {
+        try (Group group = Group.found(directory, Group.ours())) {
+            int standby = ReplicaTest.addReplica(group, "--replica");
+            Etcdutl.ours("quota", "set", "team/", "--max-keys=1", "--endpoints=" + group.member(0).target())
+                    .success();
+            group.client(standby).put("team/a", "v", 0);
+            group.member(0).kill();
+            ServerProcess process = group.member(standby);
+            process.kill();
+
+            process.withFlags(group.flags(standby, "existing", "--replica", "--force-new-cluster"));
+            assertThat(process.tryStart(Group.LIMIT)).isNotNull();
+            assertThat(process.logTail()).contains("etcdutl recover");
+
+            // As a process, to show that the distribution has all that the command needs.
+            assertThat(Command.etcdutl("recover", "--yes", data(group, standby)).success())
+                    .contains("(m1, learner)", "No usable directory was given of: m0.", "without --replica");
+            process.withFlags(group.flags(standby, "existing")).start();
+            assertThat(group.client(standby).status().getIsLearner()).isFalse();
+            assertThat(group.values(standby, "team/")).containsExactly("v");
+            assertThat(group.ctl(standby, "put", "team/b", "v").err()).contains("quota");
+            group.client(standby).put("other", "v", 0);
+        }
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldRecoverTheDirectoryOfAnEtcdForBothServers() {
+        String wal = "--wal-dir=" + directory.resolve("log");
+        // etcd commits to its database so rarely that the last writes are only in the log.
+        String[] flags = QuickElection.and(wal, "--backend-batch-interval=10m");
+        try (ServerProcess server = ServerProcess.start(Group.real(), directory.resolve("server"), flags);
+                Client client = new Client(server)) {
+            String data = server.dataDirectory().toString();
+            server.terminate(Group.LIMIT);
+            server.start();
+            for (Path next : List.of(Group.real(), Group.ours())) {
+                long revision = client.put("k", next.toString(), 0);
+                assertThat(recover(data, wal, "--timeout=1ms").err()).contains("in use by etcd");
+                server.kill();
+                assertThat(recover("--yes", data).out()).contains("if the member has --wal-dir, give it here too");
+
+                String output = recover("--yes", data, wal).success();
+                assertThat(number(output, "position: term \\d+, index ")).isGreaterThan(number(output, "applied: index "));
+                server.withProgram(next).start();
+                assertThat(client.values("k", "")).containsExactly(next.toString());
+                assertThat(client.revision()).isEqualTo(revision + BUMP);
+            }
+        }
+    }
+
+    private static Command.Result recover(String... arguments) {
+        return Etcdutl.ours(Stream.concat(Stream.of("recover"), Stream.of(arguments)).toArray(String[]::new));
+    }
+
+    private static String data(Group group, int member) {
+        return group.member(member).dataDirectory().toString();
+    }
+
+    private static String setAside(ServerProcess member) throws IOException {
+        try (Stream<Path> files = Files.list(member.dataDirectory().resolve("member"))) {
+            return files.map(Path::toString)
+                    .filter(file -> file.contains("before-recover-"))
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
+    private static long number(String output, String prefix) {
+        Matcher found = Pattern.compile(prefix + "(\\d+)").matcher(output);
+        assertThat(found.find()).as("%s in %s", prefix, output).isTrue();
+        return Long.parseLong(found.group(1));
+    }
+}

@@ -1,0 +1,197 @@
+package dev.cairn.etcdutl;
+
+import static dev.cairn.etcdutl.RecoveryReport.quote;
+
+import dev.cairn.backup.directory.StoppedMember;
+import dev.cairn.backup.quorum.Examination;
+import dev.cairn.backup.quorum.FileExchange;
+import dev.cairn.backup.quorum.QuorumRecovery;
+import dev.cairn.backup.quorum.RecoveryPlan;
+import dev.cairn.backup.quorum.Survivor;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.member.membership.Member;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code etcdutl recover}: makes a new cluster from the newest surviving data directory. */
+@Command(
+        name = "recover",
+        description = {
+            "Makes a new cluster of one member from the newest data directory of a cluster that has lost its quorum.",
+            "Stop all members first. Without --yes, shows the plan and changes nothing. For directories on different",
+            "machines, run it on each and compare the positions."
+        },
+        mixinStandardHelpOptions = true)
+final class RecoverCommand implements Callable<Integer> {
+    @CommandLine.Spec
+    private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+    @Parameters(paramLabel = "DATA_DIR", arity = "1..*", description = "Data directories of Cairn or etcd.")
+    private List<Path> dataDirs = List.of();
+
+    @Option(names = "--yes", description = "Carry out the plan. The old files are kept.")
+    private boolean confirmed;
+
+    @Option(names = "--wal-dir", description = "Path to the WAL directory, if it is not in the data directory.")
+    private Optional<Path> walDir = Optional.empty();
+
+    @Option(names = "--without-log", description = "Use only the store, if the WAL is damaged or lost.")
+    private boolean withoutLog;
+
+    @Option(
+            names = "--initial-advertise-peer-urls",
+            split = ",",
+            paramLabel = "URL",
+            description = "Peer URLs of the member in the new cluster (default: those in the old one).")
+    private List<String> peerUrls = new ArrayList<>();
+
+    @Option(
+            names = "--bump-revision",
+            description = "How much to increase the latest revision, which is then marked as compacted"
+                    + " (default: ${DEFAULT-VALUE}).")
+    private long bumpRevision = PointOptions.BUMP_DEFAULT;
+
+    @Override
+    public Integer call() throws Exception {
+        checkArguments();
+        List<StoppedMember> locked = new ArrayList<>();
+        try {
+            for (Path dataDir : dataDirs) {
+                locked.add(StoppedMember.open(dataDir, walDir, Main.of(spec).timeout()));
+            }
+            RecoveryReport report = new RecoveryReport(spec.commandLine().getOut());
+            if (!finishInterrupted(report)) {
+                recover(locked, report);
+            }
+        } finally {
+            for (StoppedMember member : locked) {
+                member.close();
+            }
+        }
+        return 0;
+    }
+
+    private void checkArguments() throws CommandException, IOException {
+        if (bumpRevision <= 0) {
+            throw badArguments("--bump-revision must be positive");
+        }
+        if (dataDirs.size() > 1 && (walDir.isPresent() || withoutLog)) {
+            throw badArguments("--wal-dir and --without-log describe one member; give one data directory at a time");
+        }
+        List<Path> seen = new ArrayList<>();
+        for (Path dataDir : dataDirs) {
+            if (Files.exists(dataDir)) {
+                if (seen.contains(dataDir.toRealPath())) {
+                    throw badArguments(dataDir + " is given twice");
+                }
+                seen.add(dataDir.toRealPath());
+            }
+        }
+        if (Main.of(spec).output() != Output.SIMPLE) {
+            throw new CommandException("recover only has the output format simple", CommandException.BAD_FEATURE);
+        }
+    }
+
+    /** Returns whether an earlier run had decided already. */
+    private boolean finishInterrupted(RecoveryReport report) throws IOException, CommandException {
+        for (Path dataDir : dataDirs) {
+            Optional<FileExchange> exchange = FileExchange.interrupted(dataDir);
+            if (exchange.isEmpty()) {
+                continue;
+            }
+            if (!confirmed) {
+                throw new CommandException(
+                        "a recovery was interrupted; finish it with: etcdutl recover --yes " + quote(dataDir),
+                        CommandException.FAILURE);
+            }
+            try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
+                report.finished(dataDir, exchange.get().finish(progress));
+            }
+            return true;
+        }
+        return false;
+    }
+
+    private void recover(List<StoppedMember> locked, RecoveryReport report) throws Exception {
+        List<Survivor> survivors = new ArrayList<>();
+        for (int i = 0; i < dataDirs.size(); i++) {
+            try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
+                survivors.add(Examination.of(dataDirs.get(i), locked.get(i), withoutLog, progress));
+            }
+            report.survivor(survivors.get(i));
+        }
+        RecoveryPlan plan = RecoveryPlan.of(survivors);
+        Member founder = founder(plan.chosen());
+        report.plan(plan, founder, bumpRevision);
+        if (!confirmed) {
+            report.confirmation(confirmation(plan.chosen().dataDir()));
+        } else if (survivors.stream().allMatch(Survivor::isUsable)) {
+            StoppedMember member = locked.get(survivors.indexOf(plan.chosen()));
+            QuorumRecovery.Result result;
+            try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
+                result = new QuorumRecovery(member, plan.chosen(), progress)
+                        .run(founder.name(), founder.peerUrls(), bumpRevision);
+            }
+            report.recovered(plan.chosen().dataDir(), result);
+        } else {
+            throw new CommandException(
+                    "a directory is not usable, so nothing was changed; to go on without it: "
+                            + confirmation(plan.chosen().dataDir()),
+                    CommandException.FAILURE);
+        }
+        report.nextSteps(plan.chosen(), founder);
+    }
+
+    /** The member of the old cluster that founds the new one, with the peer URLs that it has there. */
+    private Member founder(Survivor chosen) throws CommandException, ConfigException {
+        List<String> urls = new ArrayList<>();
+        for (String url : peerUrls) {
+            urls.add(EtcdUrl.parse(url).text());
+        }
+        // Without the log, only the URLs tell which member it is.
+        Optional<Member> known = chosen.self()
+                .or(() -> chosen.members().stream()
+                        .filter(member -> member.peerUrls().stream().anyMatch(urls::contains))
+                        .findFirst());
+        if (known.isEmpty() && urls.isEmpty()) {
+            throw badArguments(chosen.dataDir()
+                    + " does not tell the peer URLs of its member; give them with --initial-advertise-peer-urls");
+        }
+        return new Member(
+                known.map(Member::id).orElse(0L),
+                urls.isEmpty() ? known.orElseThrow().peerUrls() : urls,
+                false,
+                known.map(Member::name).filter(name -> !name.isEmpty()).orElse("default"),
+                known.map(Member::clientUrls).orElse(List.of()));
+    }
+
+    /** The command that carries out this plan. */
+    private String confirmation(Path dataDir) {
+        StringBuilder command = new StringBuilder("etcdutl recover --yes " + quote(dataDir));
+        walDir.ifPresent(path -> command.append(" --wal-dir=").append(quote(path)));
+        if (withoutLog) {
+            command.append(" --without-log");
+        }
+        if (!peerUrls.isEmpty()) {
+            command.append(" --initial-advertise-peer-urls=").append(quote(String.join(",", peerUrls)));
+        }
+        if (bumpRevision != PointOptions.BUMP_DEFAULT) {
+            command.append(" --bump-revision=").append(bumpRevision);
+        }
+        return command.toString();
+    }
+
+    private static CommandException badArguments(String message) {
+        return new CommandException(message, CommandException.BAD_ARGUMENTS);
+    }
+}

@@ -1,0 +1,170 @@
+package dev.cairn.etcdutl;
+
+import static java.util.stream.Collectors.joining;
+
+import dev.cairn.backup.quorum.QuorumRecovery;
+import dev.cairn.backup.quorum.RecoveryPlan;
+import dev.cairn.backup.quorum.Survivor;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.proto.etcdserverpb.AlarmMember;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/** The text of {@code etcdutl recover}. Confined to one thread. */
+final class RecoveryReport {
+    private static final Pattern PLAIN_WORD = Pattern.compile("[\\w@%+=:,./-]+");
+
+    private final PrintWriter out;
+
+    RecoveryReport(PrintWriter out) {
+        this.out = out;
+    }
+
+    void survivor(Survivor survivor) {
+        out.println(survivor.dataDir());
+        Survivor.Log log = survivor.log();
+        if (log != null) {
+            String role = survivor.self()
+                    .map(self -> " (" + name(self) + ", " + (self.learner() ? "learner" : "voter") + ")")
+                    .orElse("");
+            out.println("  cluster: " + MemberIdentity.hex(log.identity().clusterId()));
+            out.println("  member: " + MemberIdentity.hex(log.identity().memberId()) + role);
+        }
+        survivor.position().ifPresent(position -> out.println("  position: " + position));
+        Survivor.Content content = survivor.content();
+        if (content != null) {
+            out.println("  applied: index " + content.applied().index());
+            for (AlarmMember alarm : content.alarms()) {
+                boolean own = log != null && log.identity().memberId() == alarm.getMemberID();
+                String warning = own && alarm.getAlarm() == AlarmType.CORRUPT
+                        ? "; the data of this member differs from the others', so prefer another directory"
+                        : "";
+                out.println("  alarm: " + alarm.getAlarm() + " of " + MemberIdentity.hex(alarm.getMemberID()) + warning);
+            }
+        }
+        survivor.problems().forEach(problem -> out.println("  NOT USABLE: " + problem));
+        out.println();
+    }
+
+    void plan(RecoveryPlan plan, Member founder, long revisionBump) {
+        Survivor chosen = plan.chosen();
+        out.println("Plan");
+        out.println("  " + chosen.dataDir() + " is the newest usable directory of those given.");
+        out.println("  It becomes the only member of a cluster with a new ID: " + initialCluster(List.of(founder)));
+        out.println("  The revision rises by " + revisionBump + " and is marked as compacted, so watches start again.");
+        out.println("  Keys, leases, users, roles, quotas and alarms are kept, and so are the old files.");
+        if (plan.hasQuorum()) {
+            out.println("  These directories are a quorum: if their members can run, start them instead.");
+        }
+        out.println();
+        losses(plan, founder);
+    }
+
+    private void losses(RecoveryPlan plan, Member founder) {
+        Survivor.Position end = plan.chosen().position().orElseThrow();
+        out.println("What may be lost");
+        if (plan.losesNothing()) {
+            out.println("  No acknowledged write: every quorum includes a voter that was examined.");
+        } else {
+            out.println("  Writes that the cluster has acknowledged after " + end + ".");
+            for (Survivor newer : plan.newerButUnusable()) {
+                out.println("  The log of " + newer.dataDir() + " goes on to " + newer.position().orElseThrow() + ".");
+            }
+            List<Member> unseen = others(plan.unseen(), founder);
+            if (!unseen.isEmpty()) {
+                out.println("  No usable directory was given of: "
+                        + unseen.stream().map(RecoveryReport::name).collect(joining(", ")) + ".");
+                out.println("  Run 'etcdutl recover DATA_DIR' on each that is left, and use the one with the highest");
+                out.println("  position: the higher term wins, and within a term the higher index.");
+            }
+        }
+        Survivor.Log log = plan.chosen().log();
+        if (log != null && log.committed() < end.index()) {
+            out.println("  Entries not known to be committed: " + (end.index() - log.committed())
+                    + ". They take effect, although their clients may have seen an error.");
+        }
+        out.println();
+    }
+
+    void confirmation(String command) {
+        out.println("Nothing was changed. When all old members are stopped, run this on one machine only:");
+        out.println("  " + command);
+        out.println();
+    }
+
+    void recovered(Path dataDir, QuorumRecovery.Result result) {
+        out.println("Recovered " + dataDir + " at revision " + result.revision() + " of the old cluster, as member "
+                + MemberIdentity.hex(result.identity().memberId()) + " of cluster "
+                + MemberIdentity.hex(result.identity().clusterId()) + ".");
+        setAside(result.setAside());
+    }
+
+    void finished(Path dataDir, List<Path> setAside) {
+        out.println("Finished the interrupted recovery of " + dataDir + ". Go on with the steps of its plan.");
+        setAside(setAside);
+    }
+
+    private void setAside(List<Path> directories) {
+        out.println("The old files are in " + directories.stream().map(Path::toString).collect(joining(" and "))
+                + "; delete them when the cluster is whole.");
+        out.println();
+    }
+
+    void nextSteps(Survivor chosen, Member founder) {
+        String etcdctl = founder.clientUrls().isEmpty()
+                ? "etcdctl"
+                : "etcdctl --endpoints=" + quote(String.join(",", founder.clientUrls()));
+        out.println("Then start " + founder.name() + " with its old flags"
+                + (chosen.self().filter(Member::learner).isPresent() ? ", without --replica." : "."));
+        if (!Objects.requireNonNull(chosen.content()).alarms().isEmpty()) {
+            out.println("Alarms refuse writes. Remove their cause, then run:");
+            out.println("  " + etcdctl + " alarm disarm");
+        }
+        List<Member> joined = new ArrayList<>(List.of(founder));
+        for (Member other : others(chosen.members(), founder)) {
+            joined.add(other);
+            out.println();
+            out.println("To add " + name(other) + " again, move its data directory (and --wal-dir) away, then:");
+            out.println("  " + etcdctl + " member add " + quote(name(other)) + " --learner --peer-urls="
+                    + quote(String.join(",", other.peerUrls())));
+            out.println("  start it with --initial-cluster-state=existing --initial-cluster="
+                    + quote(initialCluster(joined)));
+            if (!other.learner()) {
+                out.println("  " + etcdctl + " member promote ID    # the ID that 'member add' printed");
+            }
+        }
+    }
+
+    /** Voters come first, because a member that stays a learner may take the only place for one. */
+    private static List<Member> others(List<Member> members, Member founder) {
+        return members.stream()
+                .filter(member -> member.id() != founder.id())
+                .filter(member -> member.peerUrls().stream().noneMatch(founder.peerUrls()::contains))
+                .sorted(Comparator.comparing(Member::learner).thenComparing(Member::name))
+                .toList();
+    }
+
+    private static String initialCluster(List<Member> members) {
+        return members.stream()
+                .flatMap(member -> member.peerUrls().stream().map(url -> name(member) + "=" + url))
+                .collect(joining(","));
+    }
+
+    /** A member has no name before its first start. */
+    private static String name(Member member) {
+        return member.name().isEmpty() ? MemberIdentity.hex(member.id()) : member.name();
+    }
+
+    /** A word for a shell. */
+    static String quote(Object word) {
+        String text = word.toString();
+        return PLAIN_WORD.matcher(text).matches() ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+}
