@@ -75,6 +75,7 @@ public final class LogReplay {
                         users, AccessControl.authorizer(lessor, store::attachAll), tokens, store::currentRevision),
                 request -> null,
                 () -> {},
+                (user, revocation) -> {},
                 new ApplyMeter(new Metrics().server, Duration.ofMinutes(1)),
                 NanoClock.SYSTEM);
     }
