@@ -161,6 +161,15 @@ class PrefixQuotaTest {
     }
 
     @Test
+    void shouldCountAPrefixThatIsTooLargeForTheShortWay() throws Exception {
+        try (Group group = Group.found(directory, Group.ours())) {
+            group.client(0).putMany("/large/", 21_000);
+
+            assertThat(utl(group.member(0), "top /large/ -w json").success()).contains("\"keys\":21000,");
+        }
+    }
+
+    @Test
     void shouldRefuseAV2WriteWithoutLeavingItsLease() throws Exception {
         try (Group group = Group.found(directory, Group.ours())) {
             ServerProcess member = group.member(0);

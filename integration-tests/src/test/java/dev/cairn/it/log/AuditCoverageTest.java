@@ -182,7 +182,7 @@ class AuditCoverageTest {
 
     @Test
     void shouldServeNoRecordedReadAndNotBeReadyWhileItCannotWrite() throws Exception {
-        try (ServerProcess server = start("record kind=read prefix=/secrets/")) {
+        try (ServerProcess server = start("record")) {
             call(server, "kv/put", "{'key':</secrets/a>,'value':<hidden>}");
             Path away = Files.move(directory.resolve("audit"), directory.resolve("away"));
 
@@ -193,6 +193,7 @@ class AuditCoverageTest {
             assertThat(watch.out()).doesNotContain("hidden");
             assertThat(watch.err()).contains(BLOCKED);
             assertThat(call(server, "kv/range", "{'key':</secrets/a>}")).contains(BLOCKED);
+            assertThat(call(server, "cairn/diagnose", "{}")).contains("failing-audit");
             assertThat(server.log()).doesNotContain("sending database snapshot");
 
             Files.move(away, directory.resolve("audit"));

@@ -74,7 +74,8 @@ public final class AuditInterceptor implements ServerInterceptor {
         }
         MethodDescriptor<Q, R> method = call.getMethodDescriptor();
         String name = String.valueOf(method.getBareMethodName());
-        if (name.equals("LeaseKeepAlive")) {
+        // The diagnosis must get through, because it tells the operator of a failing audit.
+        if (name.equals("LeaseKeepAlive") || name.equals("Diagnose")) {
             return next.startCall(call, metadata);
         }
         AuditedCall<Q, R> audited = new AuditedCall<>(call, name, origin, audit, access);

@@ -55,7 +55,6 @@ final class AuditedActions {
             "AuditTail",
             "Identity",
             "Overview",
-            "Diagnose",
             "Timeline",
             "Clients",
             "Events");
