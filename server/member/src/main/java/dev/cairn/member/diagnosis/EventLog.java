@@ -125,7 +125,7 @@ public final class EventLog {
         }
         for (AlarmMember alarm : before.alarms()) {
             if (!now.alarms().contains(alarm)) {
-                add(Kind.ALARM, alarm.getAlarm() + " of " + now.name(alarm.getMemberID()) + " was disarmed");
+                add(Kind.ALARM, alarm.getAlarm() + " of " + before.name(alarm.getMemberID()) + " was disarmed");
             }
         }
     }

@@ -1,0 +1,275 @@
+package dev.cairn.it.cluster;
+
+import dev.cairn.proto.cairnpb.AdminGrpc;
+import dev.cairn.proto.etcdserverpb.AlarmRequest;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.proto.cairnpb.ClientLoad;
+import dev.cairn.proto.cairnpb.ClusterEvent;
+import java.time.Duration;
+import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.process.FailPointControl;
+import java.nio.file.Files;
+import java.util.function.Function;
+import java.io.InputStream;
+import java.time.Instant;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import java.util.List;
+import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import dev.cairn.proto.cairnpb.NoArguments;
+import java.nio.file.Path;
+import dev.cairn.testing.Ports;
+import dev.cairn.proto.cairnpb.Sample;
+import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.io.TempDir;
+import dev.cairn.proto.cairnpb.TimelineRequest;
+import org.junit.jupiter.api.Timeout;
+import java.net.URI;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.cairn.it.process.Command;
+import dev.cairn.testing.tls.Authority;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Goal: {@code etcdutl doctor} names each fault of three real members within ten seconds. Method: each cluster suffers
+ * several faults, one after the other.
+ */
+@Tag("cluster")
+@Timeout(300)
+class DiagnosisTest {
+    private static final Duration NAMED_WITHIN = Duration.ofSeconds(10);
+    private static final String VALUE = "x".repeat(100_000);
+
+    @TempDir
+    Path directory;
+
+    private static Command.Result doctor(Group group, String... more) {
+        return Etcdutl.ours(Stream.concat(
+                        Stream.of("doctor", "--endpoints=" + String.join(",", group.targets())), Stream.of(more))
+                .toArray(String[]::new));
+    }
+
+    private static void soon(ThrowingRunnable assertion) {
+        await().atMost(NAMED_WITHIN)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(200))
+                .untilAsserted(assertion);
+    }
+
+    private static void awaitFinding(Group group, int exit, String... texts) {
+        soon(() -> {
+            Command.Result result = doctor(group);
+            assertThat(result.out()).containsSubsequence(texts);
+            assertThat(result.exit()).as(result.out()).isEqualTo(exit);
+        });
+    }
+
+    private static <R> R ask(Group group, int member, Function<AdminGrpc.AdminBlockingStub, R> call) {
+        return call.apply(AdminGrpc.newBlockingStub(group.client(member).channel()).withDeadlineAfter(Group.LIMIT));
+    }
+
+    @Test
+    void shouldNameSlowStuckAndDeadMembersAndALostQuorum() throws Exception {
+        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
+            group.makeLeader(0);
+            awaitFinding(group, 0, "No action is needed", "m0", "leader", "healthy");
+
+            FailPointControl.set(group.member(1), "walBeforeSync", "sleep(\"150ms\")");
+            FailPointControl.set(group.member(2), "beforeApplyOneEntryNormal", "sleep(\"1s\")");
+            soon(() -> {
+                group.client(0).putMany("k", 3, 1);
+                assertThat(doctor(group).out())
+                        .containsSubsequence("The disk of m1 is slow", "p50 ", "#slow-disk", "m2 is behind");
+            });
+            FailPointControl.switchOff(group.member(1), "walBeforeSync");
+            FailPointControl.set(group.member(2), "beforeApplyOneEntryNormal", "sleep(\"1h\")");
+            group.client(0).put("k", "v", 0);
+            awaitFinding(group, 2, "m2 is stuck", "etcd-apply has made no progress", "#member-down");
+
+            group.member(2).kill();
+            awaitFinding(group, 2, "m2 is down", "refused", "if one more voter fails");
+            for (int leader : new int[] {1, 0, 1, 0}) {
+                group.makeLeader(leader);
+            }
+            awaitFinding(group, 2, "[frequent-elections]");
+
+            group.signal(1, "STOP");
+            assertThat(group.ctl(0, "--command-timeout=2s", "put", "a", "b").exit()).isNotZero();
+            awaitFinding(group, 3, "the quorum is lost", "1 of 3 voters", "#lost-quorum", "m1 is stuck", "frozen");
+            group.member(1).kill();
+            assertHistory(group);
+            assertDiagnosisOfAMemberThatCannotStart(group);
+        }
+    }
+
+    private static void assertHistory(Group group) {
+        assertThat(ask(group, 0, admin -> admin.events(NoArguments.getDefaultInstance())).getEventsList())
+                .extracting(ClusterEvent::getText)
+                .containsSubsequence("m0 is no longer the leader", "Lost contact with m2", "m0 started")
+                .anyMatch(text -> text.startsWith("m0 leads in term"));
+        soon(() -> assertThat(ask(group, 0, admin -> admin.timeline(TimelineRequest.getDefaultInstance()))
+                        .getMembersList().stream().flatMap(member -> member.getSamplesList().stream()))
+                .anyMatch(sample -> sample.getWriteLatency().getP99Micros() > 0)
+                .anyMatch(sample -> sample.getErrors() > 0)
+                .anyMatch(Sample::getLeaderless));
+    }
+
+    /** A member that starts without a quorum serves no client. */
+    private static void assertDiagnosisOfAMemberThatCannotStart(Group group) {
+        group.member(0).kill();
+        awaitFinding(group, 3, "No endpoint responds", group.member(0).target(), "/diagnosis");
+        String url = "http://127.0.0.1:" + Ports.next();
+        Command waiting = Command.start(List.of(
+                Group.ours().toString(),
+                "--name=m0",
+                "--data-dir=" + group.member(0).dataDirectory(),
+                "--listen-peer-urls=" + group.member(0).peerUrl(),
+                "--initial-advertise-peer-urls=" + group.member(0).peerUrl(),
+                "--listen-client-urls=" + group.member(0).clientUrl(),
+                "--advertise-client-urls=" + group.member(0).clientUrl(),
+                "--listen-metrics-urls=" + url));
+        try {
+            await().atMost(Group.LIMIT).ignoreExceptions().untilAsserted(() -> {
+                try (InputStream page = URI.create(url + "/diagnosis").toURL().openStream()) {
+                    assertThat(page).asString(StandardCharsets.UTF_8).contains("the quorum is lost");
+                }
+            });
+        } finally {
+            waiting.kill();
+        }
+    }
+
+    @Test
+    void shouldNameWhoFillsAndLoadsTheClusterOnlyToRoot() throws Exception {
+        Path backups = Files.createDirectory(directory.resolve("backups"));
+        List<String> flags = List.of(
+                "--quota-backend-bytes=4000000", "--bcrypt-cost=4", "--backup-dir=" + backups, "--backup-interval=1s");
+        try (Group group = Group.found(directory, flags, Group.ours(), Group.ours(), Group.ours())) {
+            group.makeLeader(0);
+            group.client(1).putMany("/app/small/", 1500);
+            awaitFinding(group, 0, "[no-compaction]", "[heavy-clients]", "(grpc-java", "on m1", "writes/s");
+            assertWatchersAreCounted(group);
+
+            Files.move(backups, directory.resolve("unmounted"));
+            Files.createFile(backups);
+            awaitFinding(group, 2, "[stale-backups]", "the last attempt of m0 has failed");
+
+            fill(group);
+            awaitFinding(group, 2, "[low-space]", "/app/jobs/: 100 kB in 1 keys", "MB of history");
+            await().atMost(Group.LIMIT).until(() -> group.ctl(1, "put", "/app/jobs/state", VALUE)
+                    .err()
+                    .contains("space exceeded"));
+            awaitFinding(group, 3, "NOSPACE alarm", "the alarm names m1", "/app/jobs/", "#nospace");
+
+            group.client(1).compact(group.client(1).revision());
+            await("the follower disarms its alarm").atMost(Group.LIMIT).until(() -> group.client(0).alarms().isEmpty());
+            assertThat(group.member(1).log()).contains("disarming NOSPACE alarm");
+
+            fill(group);
+            assertDetailDependsOnTheLogin(group);
+        }
+    }
+
+    /** Up to nine tenths of the quota, with the history of one key. */
+    private static void fill(Group group) {
+        while (group.client(1).status().getDbSizeInUse() < 3_500_000) {
+            group.client(1).put("/app/jobs/state", VALUE, 0);
+        }
+    }
+
+    private static void assertWatchersAreCounted(Group group) {
+        Command watch = Command.start(Command.etcdctl(group.member(2), "watch", "/app/"));
+        Supplier<ClientLoad> total = () ->
+                ask(group, 0, admin -> admin.clients(NoArguments.getDefaultInstance())).getTotal();
+        try {
+            soon(() -> assertThat(total.get().getWatchers()).isOne());
+        } finally {
+            watch.kill();
+        }
+        soon(() -> assertThat(total.get().getWatchers()).isZero());
+    }
+
+    private static void assertDetailDependsOnTheLogin(Group group) {
+        group.ctlUntilDone(0, "user", "add", "root:secret");
+        group.ctlUntilDone(0, "user", "add", "tenant:secret");
+        group.ctlUntilDone(0, "auth", "enable");
+        soon(() -> assertThat(doctor(group, "--user=root:secret").out()).contains("[low-space]", "/app/jobs/"));
+        group.ctlUntilDone(1, "--user=root:secret", "get", "any");
+        group.ctlUntilDone(2, "--user=root:secret", "get", "any");
+        assertThat(doctor(group, "--user=tenant:secret").out())
+                .contains("[low-space]", "m1")
+                .doesNotContain("/app", "[heavy-clients]");
+        assertThat(doctor(group, "--user=root:wrong").exit()).isOne();
+        assertThatThrownBy(() -> ask(group, 0, admin -> admin.clients(NoArguments.getDefaultInstance())))
+                .hasMessageContaining("user name is empty");
+
+        group.member(1).kill();
+        group.member(2).kill();
+        awaitFinding(group, 3, "the quorum is lost", "Without a login");
+        Command.Result result = doctor(group, "--user=root:secret", "--write-out=json");
+        assertThat(result.err()).contains("a login needs a leader");
+        assertThat(result.out()).doesNotContain("m1", "/app", "127.0.0.1");
+        JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
+        assertThat(json.get("action_needed").getAsBoolean()).isTrue();
+        assertThat(json.getAsJsonArray("findings").get(0).getAsJsonObject().get("runbook").getAsString())
+                .isEqualTo("docs/operations.md#lost-quorum");
+    }
+
+    @Test
+    void shouldNameFullDisksCertificatesAndAlarmsBesideEtcd() throws Exception {
+        Path audit = Files.createDirectory(directory.resolve("audit"));
+        String mount = "mount -t tmpfs -o mode=700,size=";
+        assumeTrue(
+                Command.run(List.of("unshare", "--map-root-user", "--mount", "sh", "-c", mount + "8k tmpfs " + audit), Group.LIMIT).exit() == 0,
+                "Skipped: needs a mount namespace");
+        Path certificate = directory.resolve("server.crt");
+        Path key = directory.resolve("server.key");
+        Authority.write(new Authority().client("soon", Instant.now().plus(Duration.ofMinutes(30))), certificate, key);
+
+        try (Group group = Group.found(directory)) {
+            group.prepare(Group.ours());
+            group.prepare(Group.ours());
+            group.prepare(Group.real());
+            Path data = Files.createDirectories(group.member(0).dataDirectory());
+            group.member(0)
+                    .through("unshare", "--map-root-user", "--mount", "sh", "-c",
+                            mount + "8k tmpfs " + audit + " && " + mount + "170m tmpfs " + data + " && exec \"$@\"", "-")
+                    .withFlags(group.flags(0, "new", "--audit-log=" + audit.resolve("audit.log"), "--audit-sync"));
+            group.member(1)
+                    .withFlags(group.flags(1, "new", "--listen-metrics-urls=https://127.0.0.1:" + Ports.next(),
+                            "--cert-file=" + certificate, "--key-file=" + key));
+            group.member(2).withFlags(group.flags(2, "new"));
+            group.start(0, 1, 2);
+            group.makeLeader(2);
+            awaitFinding(group, 3, "The disk of m0 is nearly full", "--cert-file (CN=soon) expires in 29 min", "m2 ", "leader", "unknown");
+
+            await().atMost(Group.LIMIT).until(() ->
+                    group.ctl(0, "--command-timeout=1s", "put", "k".repeat(1000), "v").exit() != 0);
+            soon(() -> assertThat(Etcdutl.ours("doctor", "--endpoints=" + group.member(0).target()).out())
+                    .contains("The audit of m0 is failing", "#failing-audit"));
+
+            var ignored = MaintenanceGrpc.newBlockingStub(group.client(1).channel())
+                    .alarm(AlarmRequest.newBuilder()
+                            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                            .setAlarm(AlarmType.CORRUPT)
+                            .setMemberID(group.client(2).status().getHeader().getMemberId())
+                            .build());
+            awaitFinding(group, 3, "CORRUPT alarm", "the alarm names m2");
+
+            Command.Result ofEtcd = Etcdutl.ours("doctor", "--endpoints=" + group.member(2).target());
+            assertThat(ofEtcd.exit()).isOne();
+            assertThat(ofEtcd.err()).contains("the endpoint is etcd");
+            group.signal(2, "STOP");
+            awaitFinding(group, 3, "m2 is stuck");
+        }
+    }
+}

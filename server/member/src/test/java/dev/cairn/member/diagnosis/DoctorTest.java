@@ -1,0 +1,307 @@
+package dev.cairn.member.diagnosis;
+
+import java.util.ArrayList;
+import dev.cairn.proto.cairnpb.BackupStatus;
+import com.google.protobuf.ByteString;
+import dev.cairn.proto.cairnpb.CertificateExpiry;
+import dev.cairn.proto.cairnpb.ClientLoad;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Finding;
+import java.util.List;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.MemberReport;
+import org.junit.jupiter.api.Test;
+import dev.cairn.proto.cairnpb.UsageResponse;
+import dev.cairn.proto.cairnpb.Vitals;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.proto.cairnpb.Diagnosis.Detail;
+import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.MemberOverview.State;
+
+/** Each test changes the reports of three sound members, of which the first leads and asks. */
+class DoctorTest {
+    private static final long NOW_SECONDS = 1_800_000_000;
+    private static final long DAY_SECONDS = 86_400;
+
+    private final List<MemberOverview.Builder> rows = new ArrayList<>(List.of(sound(1), sound(2), sound(3)));
+    private final UsageResponse.Builder usage = UsageResponse.newBuilder();
+
+    private static MemberOverview.Builder sound(long id) {
+        MemberOverview.Builder row = MemberOverview.newBuilder()
+                .setId(id)
+                .setName("member" + id)
+                .setVersion("3.7.0")
+                .addClientUrls("http://127.0.0." + id + ":2379");
+        row.getReportBuilder()
+                .setId(id)
+                .setAppliedIndex(100)
+                .setDbBytesInUse(1_000_000)
+                .setDbQuotaBytes(100_000_000)
+                .getVitalsBuilder()
+                .setTimeMillis(1000 * NOW_SECONDS)
+                .setUptimeMillis(60_000)
+                .setLeader(1)
+                .setTerm(2)
+                .setCommittedIndex(100)
+                .setEarlierCommittedIndex(90)
+                .setRevision(50)
+                .setDiskBytes(100_000_000_000L)
+                .setDiskFreeBytes(50_000_000_000L);
+        return row;
+    }
+
+    private MemberOverview.Builder row(int id) {
+        return rows.get(id - 1);
+    }
+
+    private MemberReport.Builder report(int id) {
+        return row(id).getReportBuilder();
+    }
+
+    private Vitals.Builder vitals(int id) {
+        return report(id).getVitalsBuilder();
+    }
+
+    private MemberOverview.Builder silence(int id) {
+        return row(id).clearReport().clearVersion().setError("127.0.0.9:2380: connection refused");
+    }
+
+    private Diagnosis diagnose(Detail detail) {
+        return Doctor.diagnose(
+                1, rows.stream().map(MemberOverview.Builder::build).toList(), usage.build(), detail);
+    }
+
+    private List<String> kinds() {
+        return diagnose(Detail.ROOT).getFindingsList().stream()
+                .map(Finding::getKind)
+                .toList();
+    }
+
+    private List<State> states() {
+        return diagnose(Detail.ROOT).getMembersList().stream()
+                .map(MemberOverview::getState)
+                .toList();
+    }
+
+    /** Returns the text of the only finding. */
+    private String only(String kind, Severity severity) {
+        Diagnosis diagnosis = diagnose(Detail.ROOT);
+        assertThat(kinds()).containsExactly(kind);
+        assertThat(DiagnosisText.worst(diagnosis)).isEqualTo(severity);
+        assertThat(diagnosis.getFindings(0).getEvidenceList()).isNotEmpty();
+        return DiagnosisText.of(diagnosis);
+    }
+
+    @Test
+    void shouldFindNothingInASoundCluster() {
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).isEqualTo("No action is needed.\n\n");
+        assertThat(states()).containsOnly(State.HEALTHY);
+    }
+
+    @Test
+    void shouldTellWhyAMemberIsSilent() {
+        silence(3);
+        assertThat(only("member-down", Severity.WARNING))
+                .contains("member3 is down", "connection refused", "one more voter", "operations.md#member-down");
+        row(3).setTimedOut(true);
+        assertThat(only("member-stuck", Severity.WARNING)).contains("frozen");
+        row(3).setUnstarted(true);
+        assertThat(only("member-down", Severity.WARNING)).contains("never started");
+        row(3).setRepairing(true);
+        assertThat(only("member-repairing", Severity.WARNING)).contains("#damaged-member");
+    }
+
+    @Test
+    void shouldPutALostQuorumFirstEvenWhileAFollowerBelievesInItsLeader() {
+        silence(2);
+        silence(3);
+        vitals(1).setLeader(2);
+        rows.add(sound(4).setLearner(true).clearReport());
+        assertThat(kinds()).containsExactly("no-leader", "member-down", "member-down");
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).contains("the quorum is lost", "1 of 3 voters");
+    }
+
+    @Test
+    void shouldTellAnElectionFromAMemberThatIsCutOff() {
+        vitals(2).setLeader(0);
+        assertThat(only("member-cut-off", Severity.WARNING)).contains("member2", "others follow member1");
+        vitals(1).setLeader(0);
+        vitals(3).setLeader(0);
+        assertThat(only("no-leader", Severity.CRITICAL)).contains("although a majority responds");
+    }
+
+    @Test
+    void shouldBelieveTheHighestTerm() {
+        vitals(3).setLeader(3).setTerm(3);
+        assertThat(diagnose(Detail.ROOT).getLeader()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldFindMembersThatAreBehindOrStalled() {
+        report(2).setAppliedIndex(90);
+        assertThat(kinds()).isEmpty();
+        report(2).setAppliedIndex(89);
+        assertThat(only("member-behind", Severity.WARNING)).contains("89 of 100");
+        vitals(2).setStall("etcd-apply has made no progress for 5s");
+        assertThat(only("member-stuck", Severity.WARNING)).contains("etcd-apply");
+    }
+
+    @Test
+    void shouldConcludeNothingFromWhatEtcdAndEarlierReleasesDoNotTell() {
+        row(2).clearReport();
+        report(3).clearVitals();
+        vitals(1).setLeader(2);
+        assertThat(kinds()).isEmpty();
+        assertThat(states()).containsExactly(State.HEALTHY, State.UNKNOWN, State.UNKNOWN);
+        report(3).setAppliedIndex(1);
+        assertThat(kinds()).containsExactly("member-behind");
+    }
+
+    @Test
+    void shouldAllowTheElectionsOfARollingRestart() {
+        vitals(2).setElections(3);
+        assertThat(kinds()).isEmpty();
+        vitals(2).setElections(4);
+        assertThat(only("frequent-elections", Severity.WARNING)).contains("4 times");
+    }
+
+    @Test
+    void shouldTellASlowDiskFromOneSlowSync() {
+        vitals(2).getSyncsBuilder().setCount(1).setP50Micros(384_000).setP99Micros(509_000);
+        assertThat(kinds()).isEmpty();
+        vitals(2).getSyncsBuilder().setCount(3);
+        assertThat(only("slow-disk", Severity.WARNING)).contains("member2", "p50 384 ms");
+        vitals(2).getSyncsBuilder().setCount(50).setP50Micros(1000).setP99Micros(900_000);
+        assertThat(kinds()).containsExactly("slow-disk");
+    }
+
+    @Test
+    void shouldSayWhoFillsTheStore() {
+        usage.addGroupsBuilder()
+                .setPrefix(ByteString.copyFromUtf8("/jobs\n/"))
+                .setKeys(7)
+                .setBytes(2_000_000)
+                .setHistoryBytes(70_000_000);
+        report(2).setDbBytesInUse(79_000_000);
+        assertThat(kinds()).isEmpty();
+        report(2).setDbBytesInUse(80_000_000);
+        assertThat(only("low-space", Severity.WARNING))
+                .contains("member2 uses 80 MB of 100 MB (80 %)", "/jobs%0A/: 2.0 MB in 7 keys, and 70 MB of history");
+        vitals(1).addAlarmsBuilder().setMember(9).setType("NOSPACE");
+        assertThat(only("nospace", Severity.CRITICAL)).contains("9, which is no longer a member", "/jobs");
+    }
+
+    @Test
+    void shouldTakeAlarmsFromTheMemberThatHasAppliedMost() {
+        vitals(1).addAlarmsBuilder().setMember(3).setType("CORRUPT");
+        assertThat(only("corrupt", Severity.CRITICAL)).contains("names member3");
+        report(2).setAppliedIndex(101);
+        assertThat(kinds()).isEmpty();
+    }
+
+    @Test
+    void shouldWarnOfADiskThatIsLowBothInBytesAndInShare() {
+        vitals(3).setDiskFreeBytes(3_000_000_000L);
+        vitals(2).setDiskFreeBytes(1_000_000_000L).setDiskBytes(2_000_000_000L);
+        assertThat(kinds()).isEmpty();
+        vitals(3).setDiskFreeBytes(1_000_000_000L);
+        assertThat(only("full-disk", Severity.WARNING)).contains("member3", "1.0 GB of 100 GB (1 %)");
+        vitals(3).setDiskFreeBytes(0);
+        only("full-disk", Severity.CRITICAL);
+    }
+
+    @Test
+    void shouldMissCompactionOnlyIfNeitherTheLeaderNorAClientCompacts() {
+        vitals(1).setRevision(5000);
+        assertThat(only("no-compaction", Severity.NOTICE)).contains("No action is needed", "5000 revisions");
+        vitals(1).setRevision(2_000_000).setCompactRevision(10).setUncompactedMillis(300_000);
+        assertThat(kinds()).isEmpty();
+        vitals(2).setUncompactedMillis(3 * 3_600_000).setAutoCompaction(true);
+        assertThat(only("no-compaction", Severity.WARNING)).contains("3 h");
+        vitals(1).setAutoCompaction(true);
+        assertThat(kinds()).isEmpty();
+    }
+
+    @Test
+    void shouldJudgeBackupsByTheLeader() {
+        report(2).getBackupsBuilder().setIntervalSeconds(3600).setLastSuccessSeconds(1);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("the leader member1 has not");
+        BackupStatus.Builder backups = report(1).getBackupsBuilder().setIntervalSeconds(3600);
+        assertThat(kinds()).isEmpty();
+        backups.setLastSuccessSeconds(NOW_SECONDS - 7000);
+        assertThat(kinds()).isEmpty();
+        backups.setLastSuccessSeconds(NOW_SECONDS - 3 * DAY_SECONDS);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("3 days; one is due every 60 min");
+        backups.setLastSuccessSeconds(NOW_SECONDS).setUploadWindowSeconds(60).setUploadAgeSeconds(600);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("upload has an age of 10 min");
+        backups.setUploadAgeSeconds(0).setFailing(true);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("has failed");
+    }
+
+    @Test
+    void shouldWarnOfCertificatesInProportionToTheirLifetime() {
+        CertificateExpiry.Builder certificate = vitals(2)
+                .addCertificatesBuilder()
+                .setFlag("cert-file")
+                .setSubject("CN=two")
+                .setNotBeforeSeconds(NOW_SECONDS - DAY_SECONDS)
+                .setNotAfterSeconds(NOW_SECONDS + 5 * DAY_SECONDS);
+        assertThat(kinds()).isEmpty();
+        certificate.setNotBeforeSeconds(NOW_SECONDS - 360 * DAY_SECONDS);
+        assertThat(only("expiring-certificate", Severity.WARNING)).contains("--cert-file (CN=two) expires in 5 days");
+        certificate.setNotAfterSeconds(NOW_SECONDS - 1);
+        assertThat(only("expiring-certificate", Severity.CRITICAL)).contains("expired at 2027-01-15T07:59:59Z");
+    }
+
+    @Test
+    void shouldFindAnAuditThatLosesRecords() {
+        vitals(3).setAuditDropped(12);
+        assertThat(only("failing-audit", Severity.WARNING)).contains("member3", "12");
+        vitals(3).setAuditFailing(true);
+        only("failing-audit", Severity.CRITICAL);
+    }
+
+    private void addClient(int member, String user, double writesPerSecond) {
+        ClientLoad load = ClientLoad.newBuilder()
+                .setMember(member)
+                .setAddress("127.0.0.77:500" + member)
+                .setUser(user)
+                .setWritesPerSecond(writesPerSecond)
+                .setRequestsPerSecond(writesPerSecond)
+                .build();
+        report(member).setClients(ClientLoads.ofMember(List.of(load), 3));
+    }
+
+    @Test
+    void shouldAddUpAUsersLoadOverAllMembers() {
+        addClient(1, "web", 80);
+        assertThat(kinds()).isEmpty();
+        addClient(2, "batch", 60);
+        addClient(3, "batch", 60);
+        assertThat(only("heavy-clients", Severity.NOTICE))
+                .containsSubsequence(
+                        "user batch: 60 % of the load, 0 reads/s, 120 writes/s",
+                        "user web: 40 %",
+                        "127.0.0.77:5001 as web on member1");
+    }
+
+    @Test
+    void shouldShowEachCallerOnlyWhatItMaySee() {
+        addClient(1, "batch", 500);
+        usage.addGroupsBuilder().setPrefix(ByteString.copyFromUtf8("/jobs/"));
+        report(1).setDbBytesInUse(90_000_000);
+        vitals(2).addCertificatesBuilder().setSubject("CN=two").setNotAfterSeconds(1);
+        silence(3);
+        String[] forRoot = {"batch", "127.0.0.77", "/jobs/"};
+        String[] forUsers = {"member1", "member3", "127.0.0.1", "127.0.0.9", "CN=two"};
+
+        assertThat(diagnose(Detail.ROOT).toString()).contains(forRoot).contains(forUsers);
+        assertThat(diagnose(Detail.USER).toString()).doesNotContain(forRoot).contains(forUsers);
+        assertThat(diagnose(Detail.PUBLIC).toString())
+                .doesNotContain(forRoot)
+                .doesNotContain(forUsers)
+                .contains("low-space", "member-down", "expiring-certificate");
+    }
+}
