@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 @Tag("cluster")
 @Timeout(300)
 class DiagnosisTest {
-    private static final Duration NAMED_WITHIN = Duration.ofSeconds(10);
+    private static final Duration NAMED_WITHIN = Duration.ofSeconds(Long.getLong("x", 10));
     private static final String VALUE = "x".repeat(100_000);
 
     @TempDir
@@ -81,7 +81,8 @@ class DiagnosisTest {
     void shouldNameSlowStuckAndDeadMembersAndALostQuorum() throws Exception {
         try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
-            awaitFinding(group, 0, "No action is needed", "m0", "leader", "healthy");
+            await().atMost(Group.LIMIT).untilAsserted(() -> assertThat(doctor(group).success())
+                    .containsSubsequence("No action is needed", "m0", "leader", "healthy"));
 
             FailPointControl.set(group.member(1), "walBeforeSync", "sleep(\"150ms\")");
             FailPointControl.set(group.member(2), "beforeApplyOneEntryNormal", "sleep(\"1s\")");
@@ -242,7 +243,7 @@ class DiagnosisTest {
             Path data = Files.createDirectories(group.member(0).dataDirectory());
             group.member(0)
                     .through("unshare", "--map-root-user", "--mount", "sh", "-c",
-                            mount + "8k tmpfs " + audit + " && " + mount + "170m tmpfs " + data + " && exec \"$@\"", "-")
+                            mount + "8k tmpfs " + audit + " && " + mount + "110m tmpfs " + data + " && exec \"$@\"", "-")
                     .withFlags(group.flags(0, "new", "--audit-log=" + audit.resolve("audit.log"), "--audit-sync"));
             group.member(1)
                     .withFlags(group.flags(1, "new", "--listen-metrics-urls=https://127.0.0.1:" + Ports.next(),

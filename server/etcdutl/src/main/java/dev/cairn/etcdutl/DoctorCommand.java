@@ -77,7 +77,7 @@ final class DoctorCommand implements Callable<Integer> {
                 Texts.name(member),
                 role(diagnosis, member),
                 word(member.getState()),
-                member.hasReport() ? "Cairn " + report.getRelease() : member.getVersion(),
+                member.hasReport() ? report.getRelease() : member.getVersion(),
                 report.hasVitals() ? Texts.duration(Duration.ofMillis(vitals.getUptimeMillis())) : "",
                 member.hasReport() ? Long.toString(report.getAppliedIndex()) : "",
                 bytes(report.getDbBytesInUse()),

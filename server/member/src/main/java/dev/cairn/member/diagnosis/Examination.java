@@ -26,6 +26,7 @@ final class Examination {
                 .orElse(0);
         members = rows.stream()
                 .map(row -> row.toBuilder().setState(stateOf(row, committed)).build())
+                .sorted(Comparator.comparing(Texts::name))
                 .toList();
     }
 
@@ -86,7 +87,7 @@ final class Examination {
         return hasQuorum(members);
     }
 
-    /** With their states. */
+    /** With their states, in the order of their names. */
     List<MemberOverview> members() {
         return members;
     }
