@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 /** The {@code etcdutl} command. Exits with 0, or prints a line to standard error and exits with another status. */
 @Command(
         name = "etcdutl",
-        description = "Administers the files of a stopped Cairn member, and the prefixes of a running cluster.",
+        description = "Administers the files of a stopped Cairn member, and inspects a running cluster.",
         mixinStandardHelpOptions = true,
         versionProvider = Main.Version.class,
         subcommands = {
