@@ -1,5 +1,8 @@
 package dev.cairn.it.cluster;
 
+import java.util.concurrent.CompletableFuture;
+import dev.cairn.it.process.ServerProcess;
+
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -77,6 +80,13 @@ class DiagnosisTest {
         return call.apply(AdminGrpc.newBlockingStub(group.client(member).channel()).withDeadlineAfter(Group.LIMIT));
     }
 
+    /** The newest first. */
+    private static List<String> events(Group group) {
+        return ask(group, 0, admin -> admin.events(NoArguments.getDefaultInstance())).getEventsList().stream()
+                .map(ClusterEvent::getText)
+                .toList();
+    }
+
     @Test
     void shouldNameSlowStuckAndDeadMembersAndALostQuorum() throws Exception {
         try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
@@ -113,8 +123,7 @@ class DiagnosisTest {
     }
 
     private static void assertHistory(Group group) {
-        assertThat(ask(group, 0, admin -> admin.events(NoArguments.getDefaultInstance())).getEventsList())
-                .extracting(ClusterEvent::getText)
+        assertThat(events(group))
                 .containsSubsequence("m0 is no longer the leader", "Lost contact with m2", "m0 started")
                 .anyMatch(text -> text.startsWith("m0 leads in term"));
         soon(() -> assertThat(ask(group, 0, admin -> admin.timeline(TimelineRequest.getDefaultInstance()))
@@ -223,6 +232,26 @@ class DiagnosisTest {
         assertThat(json.get("action_needed").getAsBoolean()).isTrue();
         assertThat(json.getAsJsonArray("findings").get(0).getAsJsonObject().get("runbook").getAsString())
                 .isEqualTo("docs/operations.md#lost-quorum");
+    }
+
+    @Test
+    void shouldNameAMemberUnderRepair() {
+        try (Group group = Group.found(directory, List.of("--auto-repair"), Group.ours(), Group.ours(), Group.ours())) {
+            group.makeLeader(0);
+            ServerProcess emptied = group.member(2);
+            emptied.kill();
+            emptied.withoutData().startWith("repairBeforeJoin=sleep(\"1h\")");
+            CompletableFuture<?> start = CompletableFuture.runAsync(() -> emptied.tryStart(Group.LIMIT));
+            await().atMost(Group.LIMIT).until(() -> group.ctl(0, "member", "list").out().contains("unstarted"));
+            awaitFinding(group, 2, "m2 is under repair", "#damaged-member");
+            emptied.kill();
+            start.join();
+
+            emptied.startWith("").start();
+            await().atMost(Group.LIMIT).untilAsserted(() -> assertThat(events(group))
+                    .containsSubsequence(
+                            "m2 is repaired and votes again", "m2 was added as a learner by a repair", "m2 was removed"));
+        }
     }
 
     @Test

@@ -1,5 +1,7 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.member.diagnosis.Roster;
+
 import java.util.concurrent.CompletionException;
 import java.io.IOException;
 
@@ -57,12 +59,21 @@ public final class PeerReports implements MemberReports {
     public CompletionStage<List<MemberOverview>> ask(ReportRequest request) {
         List<CompletableFuture<MemberOverview>> rows = new ArrayList<>();
         long startNanos = System.nanoTime();
-        for (Member member : cluster.view().members()) {
+        Roster roster = Roster.of(cluster);
+        for (Member member : roster.members()) {
             CompletionStage<MemberOverview> row = member.id() == cluster.identity().memberId()
                     ? localReport.apply(request).thenApply(report -> rowOf(member, report))
                     : ask(member, request);
             rows.add(row.exceptionally(failure -> silentRow(member, failure, System.nanoTime() - startNanos))
+                    .thenApply(known -> known.toBuilder()
+                            .setRepairing(roster.repairing().contains(member.id()))
+                            .build())
                     .toCompletableFuture());
+        }
+        // They are no members, so only a diagnosis shows them, and they count as no voters.
+        for (Member removed : request.getVitals() ? roster.vacancies() : List.<Member>of()) {
+            rows.add(CompletableFuture.completedFuture(
+                    rowOf(removed).setLearner(true).setRepairing(true).build()));
         }
         return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))
                 .thenApply(all -> rows.stream().map(CompletableFuture::join).toList());

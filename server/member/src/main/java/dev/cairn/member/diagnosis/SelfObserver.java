@@ -2,7 +2,6 @@ package dev.cairn.member.diagnosis;
 
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
-import dev.cairn.member.membership.Cluster;
 import dev.cairn.telemetry.metrics.Distribution;
 import java.time.Duration;
 import dev.cairn.member.thread.Duty;
@@ -93,19 +92,18 @@ public final class SelfObserver {
 
     private void observeState() {
         long wallMillis = System.currentTimeMillis();
-        Cluster cluster = core.replication().cluster();
-        List<Member> members = cluster.view().members();
+        Roster roster = Roster.of(core.replication().cluster());
         Watchdog.Stall stalled = stall.get();
         events.observe(
                 new EventLog.State(
                         core.published().isDone(),
                         status.leader(),
                         status.term(),
-                        members,
+                        roster.members(),
                         core.stateMachine().alarms().list(AlarmType.NONE),
-                        ids(members, core.replication().peers()::isActive),
+                        ids(roster.members(), core.replication().peers()::isActive),
                         stalled == null ? "" : stalled.loop(),
-                        Set.of()),
+                        roster.repairing()),
                 wallMillis);
         timeline.observe(status.hasLeader(), wallMillis, System.nanoTime());
     }
