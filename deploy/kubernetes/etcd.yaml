@@ -96,6 +96,8 @@ spec:
             - --initial-cluster=etcd-0=http://etcd-0.etcd.$(POD_NAMESPACE).svc:2380,etcd-1=http://etcd-1.etcd.$(POD_NAMESPACE).svc:2380,etcd-2=http://etcd-2.etcd.$(POD_NAMESPACE).svc:2380
             - --initial-cluster-token=etcd-cluster-1
             - --initial-cluster-state=new
+            # A member whose volume is damaged or new has itself replaced: docs/recovery.md.
+            - --auto-repair
           env:
             - name: POD_NAME
               valueFrom:
@@ -112,7 +114,8 @@ spec:
               containerPort: 2380
             - name: metrics
               containerPort: 2381
-          # A member is alive once it has opened its data, even while it waits for a quorum.
+          # A member is alive once it has opened its data, even while it waits for a quorum, and while it waits for its
+          # repair. It then serves only the metrics port.
           startupProbe:
             httpGet:
               path: /livez
