@@ -211,7 +211,7 @@ public final class AutoRepair {
         return new Repair(
                 config.name(),
                 EtcdUrl.texts(config.initialAdvertisePeerUrls()),
-                false,
+                config.replica(),
                 configuredPeers(),
                 files,
                 transport,

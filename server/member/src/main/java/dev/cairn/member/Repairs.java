@@ -59,7 +59,7 @@ final class Repairs {
         }
         return List.of(PeriodicDuties.onlyEvery(SelfPromotion.CHECK_NANOS, nowNanos, () -> {
             if (published.getAsBoolean()) {
-                promotion.check(true);
+                promotion.check(!config.replica());
             }
         }));
     }
