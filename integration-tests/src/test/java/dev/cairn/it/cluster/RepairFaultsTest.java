@@ -136,6 +136,26 @@ class RepairFaultsTest {
         }
     }
 
+    /** {@code -Dcairn.repair.leader} names another leader than etcd, such as an earlier build of Cairn. */
+    @Test
+    void shouldReceiveTheStoreOfALeaderThatKnowsNoRepairs() throws Exception {
+        Path leader = Path.of(System.getProperty("cairn.repair.leader", Group.real().toString()));
+        List<String> flags = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
+        try (Group group = Group.found(directory, flags, leader, ours(), ours())) {
+            group.client(0).putMany("many", 2500);
+            Repairs.fill(group);
+            group.makeLeader(0);
+            ServerProcess member = group.member(2);
+            member.kill();
+
+            member.withoutData().withFlags(group.flags(2, "existing", FLAG)).start();
+
+            awaitVoter(member);
+            assertThat(member.log()).contains("restored snapshot");
+            assertWhole(group);
+        }
+    }
+
     @Test
     void shouldReplaceAReplicaByAReplica() {
         try (Group group = Group.found(directory, List.of(FLAG), ours())) {

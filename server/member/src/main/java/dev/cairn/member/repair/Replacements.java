@@ -20,6 +20,7 @@ import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.telemetry.metrics.Counter;
 import dev.cairn.telemetry.metrics.RepairMetrics;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -117,7 +118,7 @@ public final class Replacements {
                         Kind.REMOVED, "no member has the peer URLs " + String.join(",", request.peerUrls())));
                 return;
             }
-            String objection = objection(subject);
+            String objection = objection(view, subject);
             boolean present = view.member(subject.id()) != null;
             boolean oldIsRemoved = view.removed().contains(oldId);
             if (objection != null) {
@@ -158,7 +159,7 @@ public final class Replacements {
         }
 
         /** Why the sender is not this member; null if it is. */
-        private @Nullable String objection(Member subject) {
+        private @Nullable String objection(Cluster.View view, Member subject) {
             String member = "member " + RepairRules.label(subject);
             if (subject.id() == local.memberId()) {
                 return member + " is the peer that was asked";
@@ -166,7 +167,20 @@ public final class Replacements {
             if (subject.started() && !subject.name().equals(request.name())) {
                 return member + " has the name " + subject.name();
             }
-            return mayAsk.test(subject) ? null : "the peer certificate is not that of " + member;
+            return mayAsk.test(named(view, subject)) ? null : "the peer certificate is not that of " + member;
+        }
+
+        /** A successor has no name until it starts, but its certificate may show only the name of its predecessor. */
+        private Member named(Cluster.View view, Member subject) {
+            if (subject.started()) {
+                return subject;
+            }
+            return view.replaced().stream()
+                    .filter(earlier ->
+                            earlier.member().started() && earlier.member().hasAnyOf(subject.peerUrls()))
+                    .max(Comparator.comparingLong(Replaced::atMillis))
+                    .map(earlier -> subject.withAttributes(earlier.member().name(), List.of()))
+                    .orElse(subject);
         }
 
         private void remove(Cluster.View view, Member old) {

@@ -122,6 +122,14 @@ class ReplacementsTest {
     }
 
     @Test
+    void shouldAcceptACertificateForTheNameUntilTheSuccessorHasStarted() {
+        fake.connected.remove(3L);
+
+        assertThat(ask(request(3, 3), member -> member.name().equals("m3")).kind())
+                .isEqualTo(Kind.JOIN);
+    }
+
+    @Test
     void shouldNotBringBackWhatAnOperatorHasRemoved() {
         fake.cluster.remove(3);
         assertThat(ask(3, 3).kind()).isEqualTo(Kind.REMOVED);
