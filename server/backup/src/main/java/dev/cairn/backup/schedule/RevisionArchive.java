@@ -262,7 +262,7 @@ final class RevisionArchive {
             closeQuietly();
             return;
         }
-        rollIfDue();
+        rollIfDue(from);
         for (int i = 0; i < PIECES_MAX && leading.getAsBoolean(); i++) {
             // The revision is read before the time, so that everything up to it was committed by that time.
             long current = store.currentRevision();
@@ -284,7 +284,7 @@ final class RevisionArchive {
             append(from, new Group(clock.millis(), piece.complete(), piece.rows(), leasesOf(piece.rows(), from)));
             if (piece.complete() > from.released()) {
                 sync(from);
-                rollIfDue();
+                rollIfDue(from);
             }
         }
     }
@@ -310,14 +310,15 @@ final class RevisionArchive {
     }
 
     /**
-     * Ends a segment that is long enough, or older than the last full backup. Called only between two revisions, when
-     * the content of the segment has been released.
+     * Ends a segment that is long enough, or whose end was asked for. The segment may end with the first rows of a
+     * revision. A restore takes each revision from one segment, so the next segment repeats them.
      */
-    private void rollIfDue() throws IOException {
+    private void rollIfDue(RevisionTail from) throws IOException {
         SegmentWriter open = segment;
         if (open != null && segmentHolds && (rollWanted || open.bytes() >= SEGMENT_BYTES)) {
             segment = null;
             openFile = null;
+            from.rewind();
             open.close();
         }
     }

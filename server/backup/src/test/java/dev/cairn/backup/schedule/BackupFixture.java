@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * A store with its backups and a manually set clock. A second store, the twin, receives the same writes, but is never
@@ -90,8 +91,11 @@ final class BackupFixture {
     }
 
     RevisionArchive archive(long member, MvccStore of) {
-        return new RevisionArchive(
-                of, directory, CLUSTER, member, () -> leading, random::nextLong, clock, () -> nanos, metrics);
+        return archive(member, of, () -> leading);
+    }
+
+    RevisionArchive archive(long member, MvccStore of, BooleanSupplier leads) {
+        return new RevisionArchive(of, directory, CLUSTER, member, leads, random::nextLong, clock, () -> nanos, metrics);
     }
 
     FullBackup.Result full(OptionalLong line) throws IOException {
@@ -158,6 +162,19 @@ final class BackupFixture {
                                 .setKey(ByteString.copyFromUtf8(key))
                                 .setLease(lease)))
                 .build());
+        store.flusher().flush();
+    }
+
+    /** Applies and flushes one transaction that puts several values of this size. */
+    void putLarge(int count, int bytes) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = 0; i < count; i++) {
+            txn.addSuccess(RequestOp.newBuilder()
+                    .setRequestPut(PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("large-" + i))
+                            .setValue(ByteString.copyFrom(new byte[bytes]))));
+        }
+        apply(txn.build());
         store.flusher().flush();
     }
 

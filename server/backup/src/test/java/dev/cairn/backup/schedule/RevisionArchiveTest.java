@@ -20,6 +20,9 @@ import java.time.Instant;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -85,6 +88,33 @@ class RevisionArchiveTest {
         assertThat(fixture.metrics.archiveGaps.value()).isZero();
         assertThat(fixture.metrics.archiveFailures.value()).isZero();
         assertThat(fixture.metrics.archiveLag.value()).isZero();
+    }
+
+    @Test
+    void shouldKeepARevisionWholeWhenItsSegmentEndsInTheMiddleOfIt() throws IOException {
+        AtomicReference<RevisionArchive> self = new AtomicReference<>();
+        AtomicInteger checks = new AtomicInteger(Integer.MIN_VALUE);
+        // The archive checks its role at the start of a round, and again before each piece.
+        BooleanSupplier rollingBeforeTheFirstPiece = () -> {
+            if (checks.incrementAndGet() == 2) {
+                self.get().rollSegment();
+            }
+            return true;
+        };
+        RevisionArchive archive = fixture.archive(1, fixture.store, rollingBeforeTheFirstPiece);
+        self.set(archive);
+        archive.work();
+        fixture.full(archive.line());
+        fixture.put("small", 0);
+        fixture.putLarge(5, 400_000);
+
+        checks.set(0);
+        archive.work();
+
+        assertThat(fixture.directory.segments()).hasSize(2);
+        long revision = fixture.store.currentRevision();
+        assertThat(fixture.restored(revision).at(revision).keySet())
+                .isEqualTo(fixture.history().at(revision).keySet());
     }
 
     @Test
