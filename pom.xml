@@ -49,6 +49,7 @@
     <module>server/console</module>
     <module>server/member</module>
     <module>server/backup</module>
+    <module>server/s3</module>
     <module>server/rpc</module>
     <module>server/cluster</module>
     <module>server/v2</module>
@@ -288,6 +289,11 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

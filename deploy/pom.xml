@@ -25,6 +25,10 @@
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-proxy</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-s3</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

@@ -12,7 +12,7 @@ import org.opentest4j.TestAbortedException;
  * A network namespace that has only the loopback interface, so its programs reach nothing but each other. Requires
  * Linux and root; without them, the test is skipped with a message. Thread-safe.
  */
-final class LoopbackNamespace implements AutoCloseable {
+public final class LoopbackNamespace implements AutoCloseable {
     /** Keeps the namespace alive. It ends with its standard input, so also with this JVM. */
     private final Process holder;
 
@@ -20,7 +20,7 @@ final class LoopbackNamespace implements AutoCloseable {
         this.holder = holder;
     }
 
-    static LoopbackNamespace create() throws IOException {
+    public static LoopbackNamespace create() throws IOException {
         Process holder;
         try {
             holder =
@@ -41,7 +41,7 @@ final class LoopbackNamespace implements AutoCloseable {
     }
 
     /** The command that runs these arguments in the namespace, in the same process. More arguments may be added. */
-    List<String> command(String... arguments) {
+    public List<String> command(String... arguments) {
         List<String> command = new ArrayList<>(List.of("nsenter", "--net=/proc/" + holder.pid() + "/ns/net"));
         command.addAll(List.of(arguments));
         return command;

@@ -524,6 +524,20 @@ final class Options {
             "false",
             Section.BACKUPS,
             "Archive all revisions between full backups, for point-in-time recovery.");
+    static final Option<String> BACKUP_URL = string(
+            "backup-url",
+            "",
+            Section.BACKUPS,
+            "Upload scheduled backups to s3://BUCKET/PREFIX[?endpoint=URL&region=NAME] (empty to disable).");
+    static final Option<Duration> BACKUP_UPLOAD_INTERVAL = duration(
+            "backup-upload-interval", "1m0s", Section.BACKUPS, "Interval between uploads of the archive (minimum 1s).");
+    static final Option<Long> BACKUP_UPLOAD_RETENTION = signed(
+            "backup-upload-retention",
+            "-1",
+            Section.BACKUPS,
+            "Number of full backups to retain in the bucket (0 is unlimited, -1 is --backup-retention).");
+    static final Option<String> BACKUP_KEY_FILE =
+            string("backup-key-file", "", Section.BACKUPS, "Path to the key that encrypts uploaded backups.");
 
     // Console, accounting and audit: options that etcd does not have
 

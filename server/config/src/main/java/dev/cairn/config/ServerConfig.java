@@ -544,15 +544,7 @@ public final class ServerConfig {
 
     /** The configuration of scheduled backups; empty for none. */
     public Optional<BackupSettings> backups() {
-        String directory = values.get(Options.BACKUP_DIR);
-        return directory.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new BackupSettings(
-                        Path.of(directory),
-                        values.get(Options.BACKUP_INTERVAL),
-                        values.get(Options.BACKUP_RETENTION),
-                        values.get(Options.BACKUP_RATE_LIMIT),
-                        values.get(Options.BACKUP_ARCHIVE)));
+        return BackupSettings.of(values);
     }
 
     // Observation

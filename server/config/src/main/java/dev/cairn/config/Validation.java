@@ -72,6 +72,7 @@ final class Validation {
         features(values);
         replica(values);
         backups(values, notices);
+        UploadSettings.of(values);
         ConsoleMode.parse(values.get(Options.CONSOLE));
         AuditSettings.of(values);
         v2Discovery(values, notices);

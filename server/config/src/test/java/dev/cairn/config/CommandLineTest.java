@@ -324,7 +324,7 @@ class CommandLineTest {
     void shouldScheduleBackupsOnlyWithADirectory() {
         assertThat(config().backups()).isEmpty();
         assertThat(config("--backup-dir=/b").backups())
-                .contains(new BackupSettings(Path.of("/b"), Duration.ofHours(6), 7, 32 << 20, false));
+                .contains(new BackupSettings(Path.of("/b"), Duration.ofHours(6), 7, 32 << 20, false, null));
         assertThat(config(
                                 "--backup-dir=/b",
                                 "--backup-interval=1s",
@@ -332,7 +332,7 @@ class CommandLineTest {
                                 "--backup-rate-limit=0",
                                 "--backup-archive")
                         .backups())
-                .contains(new BackupSettings(Path.of("/b"), Duration.ofSeconds(1), 0, 0, true));
+                .contains(new BackupSettings(Path.of("/b"), Duration.ofSeconds(1), 0, 0, true, null));
         assertThat(field(last(exit(Map.of(), "--backup-archive")), "error"))
                 .isEqualTo("--backup-archive requires --backup-dir");
         assertThat(field(last(exit(Map.of(), "--backup-dir=/b", "--backup-interval=999ms")), "error"))

@@ -21,11 +21,13 @@ final class PointOptions {
      */
     static final long BUMP_DEFAULT = 1_000_000_000;
 
+    private static final String LATEST = "latest";
+
     @Option(
             names = "--to-revision",
             paramLabel = "N",
             description = {
-                "Restores the store as of revision N. FILE must be the --backup-dir of a server with --backup-archive.",
+                "Restores the store as of revision N. FILE must be the --backup-dir or the --backup-url of a server.",
                 "Without --bump-revision and --mark-compacted, bumps the revision by " + BUMP_DEFAULT + " and marks it",
                 "as compacted."
             })
@@ -34,7 +36,11 @@ final class PointOptions {
     @Option(
             names = "--to-time",
             paramLabel = "TIME",
-            description = "Like --to-revision, but as of a time in RFC 3339 format, such as 2026-11-22T03:15:00Z.")
+            description = {
+                "Like --to-revision, but as of a time in RFC 3339 format, such as 2026-11-22T03:15:00Z, or '" + LATEST
+                        + "'.",
+                "That is the default for a --backup-url."
+            })
     private Optional<String> time = Optional.empty();
 
     /** Whether a point in time was requested. */
@@ -53,7 +59,8 @@ final class PointOptions {
         return PointInTime.find(BackupDirectory.find(directory), target, progress);
     }
 
-    private Target target() throws CommandException {
+    /** The requested point; the newest state if there is none. */
+    Target target() throws CommandException {
         if (revision.isPresent() && time.isPresent()) {
             throw new CommandException(
                     "--to-revision and --to-time are mutually exclusive", CommandException.BAD_ARGUMENTS);
@@ -64,7 +71,10 @@ final class PointOptions {
             }
             return new Target.AtRevision(revision.get());
         }
-        String text = time.orElseThrow();
+        String text = time.orElse(LATEST);
+        if (text.equals(LATEST)) {
+            return new Target.Latest();
+        }
         try {
             Instant instant = OffsetDateTime.parse(text).toInstant();
             return new Target.AtTime(instant);

@@ -36,8 +36,8 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..*",
-            description = "Path to the snapshot, or to the database of a stopped etcd.")
-    private List<Path> files = List.of();
+            description = "A snapshot, the database of a stopped etcd, a backup directory, or s3://BUCKET/PATH.")
+    private List<String> files = List.of();
 
     @Option(names = "--data-dir", description = "Path to the output data directory (default: NAME.etcd).")
     private Optional<Path> dataDir = Optional.empty();
@@ -90,6 +90,9 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     @Option(names = "--initial-memory-map-size", description = "Accepted for compatibility with etcd; has no effect.")
     private Optional<Long> memoryMapSize = Optional.empty();
 
+    @Option(names = "--backup-key-file", description = "Path to the keys of encrypted backups in a bucket.")
+    private Optional<Path> keyFile = Optional.empty();
+
     @Mixin
     private PointOptions point = new PointOptions();
 
@@ -99,7 +102,9 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             throw new CommandException(
                     "snapshot restore requires exactly one argument", CommandException.BAD_ARGUMENTS);
         }
-        if (point.given() && !isGiven("--bump-revision") && !isGiven("--mark-compacted")) {
+        BucketSource bucket = BucketSource.of(files.get(0), keyFile.orElse(null), point, skipHashCheck);
+        boolean toPoint = bucket == null ? point.given() : bucket.isPointInTime();
+        if (toPoint && !isGiven("--bump-revision") && !isGiven("--mark-compacted")) {
             // After a restore to an earlier point, clients remember higher revisions than the store has.
             bumpRevision = PointOptions.BUMP_DEFAULT;
             markCompacted = true;
@@ -119,8 +124,22 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         Path target = dataDir.filter(path -> !path.toString().isEmpty()).orElseGet(() -> Path.of(name + ".etcd"));
         RestoredDirectory directory = RestoredDirectory.at(
                 target, walDir.filter(path -> !path.toString().isEmpty()));
-        Path file = files.get(0);
-        logStep("restoring snapshot", file, target, directory);
+        String source = bucket == null ? files.get(0) : bucket.url().toString();
+        logStep("restoring snapshot", source, target, directory);
+        try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
+            if (bucket == null) {
+                restoreLocal(Path.of(source), directory, cluster, progress);
+            } else {
+                bucket.restore(directory, cluster, bumpRevision, progress)
+                        .ifPresent(plan -> report(plan, plan.full().file().getFileName()));
+            }
+        }
+        logStep("restored snapshot", source, target, directory);
+        return 0;
+    }
+
+    private void restoreLocal(Path file, RestoredDirectory directory, RestoredCluster cluster, WorkProgress progress)
+            throws Exception {
         if (!Files.exists(file)) {
             throw new CommandException("open " + file + ": no such file or directory", CommandException.FAILURE);
         }
@@ -129,15 +148,11 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                     file + " is a directory; specify a snapshot file, or use --to-revision or --to-time",
                     CommandException.BAD_ARGUMENTS);
         }
-        try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
-            if (point.given()) {
-                restorePoint(file, directory, cluster, progress);
-            } else {
-                restore(file, directory, cluster, progress);
-            }
+        if (point.given()) {
+            restorePoint(file, directory, cluster, progress);
+        } else {
+            restore(file, directory, cluster, progress);
         }
-        logStep("restored snapshot", file, target, directory);
-        return 0;
     }
 
     private void restore(Path file, RestoredDirectory directory, RestoredCluster cluster, WorkProgress progress)
@@ -153,11 +168,15 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         try (DatabaseFile content = DatabaseFile.open(plan.full().file(), skipHashCheck, progress)) {
             directory.write(plan.from(content), cluster, bumpRevision, progress);
         }
+        report(plan, plan.full().file());
+    }
+
+    private void report(PointInTime plan, Path full) {
         LOG.atInfo()
                 .setMessage("restored to point in time")
                 .addKeyValue("revision", plan.revision())
                 .addKeyValue("bumped-by", bumpRevision)
-                .addKeyValue("full-backup", plan.full().file())
+                .addKeyValue("full-backup", full)
                 .addKeyValue("full-backup-revision", plan.full().revision())
                 .log();
         spec.commandLine()
@@ -171,7 +190,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     }
 
     /** Logs with the messages that scripts search for. */
-    private static void logStep(String message, Path file, Path target, RestoredDirectory directory) {
+    private static void logStep(String message, String file, Path target, RestoredDirectory directory) {
         LOG.atInfo()
                 .setMessage(message)
                 .addKeyValue("path", file)

@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import dev.cairn.rpc.DiagnosisCalls;
+import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.scrub.Scrub;
 import dev.cairn.backup.scrub.LastRun;
 import dev.cairn.member.api.Revocation;
@@ -148,6 +149,7 @@ public final class EtcdServer implements AutoCloseable {
             throws StartException, InterruptedException {
         this.config = config;
         this.host = host;
+        BackupBucket bucket = ScheduledBackups.openBucket(config);
         EventLoops network = host.loops();
         ThreadOwner threads = network.threads();
         BiConsumer<String, Throwable> onFailure = host.onFailure();
@@ -209,7 +211,7 @@ public final class EtcdServer implements AutoCloseable {
         services = new ClientServices(
                 config, core, logins, administration, peers, metrics, meter, tracing, readers, fullScans, backups);
         v2Api = config.enableV2() ? v2Api(config, metrics, tracing) : null;
-        scheduledBackups = scheduledBackups(metrics, random);
+        scheduledBackups = scheduledBackups(bucket, metrics, random);
 
         scrub = new Scrub(
                 config.scrubInterval(),
@@ -320,16 +322,16 @@ public final class EtcdServer implements AutoCloseable {
         return duties;
     }
 
-    private @Nullable ScheduledBackups scheduledBackups(Metrics metrics, SecureRandom random) {
+    private @Nullable ScheduledBackups scheduledBackups(@Nullable BackupBucket bucket, Metrics metrics, SecureRandom random) {
         return config.backups()
                 .map(settings -> new ScheduledBackups(
                         settings,
+                        bucket,
                         core.stateMachine().store(),
                         state.identity(),
                         core.replication()::isLeader,
                         random::nextLong,
-                        host.loops().threads().newPool("etcd-fullbackup", 1),
-                        host.loops().threads().newPool("etcd-archive", 1),
+                        name -> host.loops().threads().newPool(name, 1),
                         Clock.systemUTC(),
                         NanoClock.SYSTEM,
                         metrics.backups()))

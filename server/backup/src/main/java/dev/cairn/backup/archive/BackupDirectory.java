@@ -1,5 +1,6 @@
 package dev.cairn.backup.archive;
 
+import java.util.Optional;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -16,7 +17,7 @@ import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -166,42 +167,57 @@ public final class BackupDirectory {
     /** The file name of a new segment. */
     public Path segment(SegmentHeader header) {
         return archive()
-                .resolve(decimal(header.after() + 1) + '-' + hex(header.line()) + '-' + hex(header.member()) + '-'
+                .resolve(segmentPrefix(header.after()) + '-' + hex(header.line()) + '-' + hex(header.member()) + '-'
                         + header.created() + ".log");
     }
 
     /** All full backups, oldest first; empty when the directory does not exist. */
     public List<Full> fulls() throws IOException {
-        List<Full> found = new ArrayList<>();
-        for (Path file : files(path)) {
-            Full full = fullOf(file);
-            if (full != null) {
-                found.add(full);
-            }
-        }
-        found.sort(Comparator.comparing(Full::time).thenComparing(Full::revision));
-        return found;
+        return catalog(files(path)).fulls();
     }
 
-    /** All segments in the order of their names, which is by revision, then by line. */
+    /** All segments, by revision. */
     public List<Segment> segments() throws IOException {
-        List<Segment> found = new ArrayList<>();
-        for (Path file : files(archive())) {
-            Matcher name = SEGMENT.matcher(nameOf(file));
-            if (name.matches()) {
-                long first = revision(name.group(1));
-                if (first > 0) {
-                    found.add(new Segment(
-                            file,
-                            first - 1,
-                            Long.parseUnsignedLong(name.group(2), 16),
-                            Long.parseUnsignedLong(name.group(3), 16),
-                            Long.parseLong(name.group(4))));
-                }
+        return catalog(files(archive())).segments();
+    }
+
+    /** All full backups and segments. */
+    public Catalog catalog() throws IOException {
+        return new Catalog(fulls(), segments());
+    }
+
+    /** The full backups and segments among these files, which need not exist. */
+    public Catalog catalog(Collection<Path> files) {
+        List<Full> fulls = new ArrayList<>();
+        List<Segment> segments = new ArrayList<>();
+        for (Path file : files) {
+            if (archive().equals(file.getParent())) {
+                Optional.ofNullable(segmentOf(file)).ifPresent(segments::add);
+            } else {
+                Optional.ofNullable(fullOf(file)).ifPresent(fulls::add);
             }
         }
-        found.sort(Comparator.comparing(segment -> nameOf(segment.file())));
-        return found;
+        return new Catalog(fulls, segments);
+    }
+
+    /** The name of a file below the backup directory, beginning with that of the cluster. */
+    public String relative(Path file) {
+        return top.relativize(file).toString().replace(file.getFileSystem().getSeparator(), "/");
+    }
+
+    /** Whether a full backup or a segment could have this name. */
+    public static boolean isBackup(String name) {
+        return FULL.matcher(name).matches() || SEGMENT.matcher(name).matches();
+    }
+
+    /** The ID of the cluster whose directory has this name; empty for other names. */
+    public static OptionalLong cluster(String name) {
+        return CLUSTER.matcher(name).matches() ? OptionalLong.of(Long.parseUnsignedLong(name, 16)) : OptionalLong.empty();
+    }
+
+    /** How the names of the segments begin that contain the revisions after this one. */
+    public static String segmentPrefix(long after) {
+        return decimal(after + 1);
     }
 
     private static List<Path> files(Path directory) throws IOException {
@@ -214,6 +230,20 @@ public final class BackupDirectory {
             throw e.getCause();
         }
         return files;
+    }
+
+    private static @Nullable Segment segmentOf(Path file) {
+        Matcher name = SEGMENT.matcher(nameOf(file));
+        long first = name.matches() ? revision(name.group(1)) : 0;
+        if (first <= 0) {
+            return null;
+        }
+        return new Segment(
+                file,
+                first - 1,
+                Long.parseUnsignedLong(name.group(2), 16),
+                Long.parseUnsignedLong(name.group(3), 16),
+                Long.parseLong(name.group(4)));
     }
 
     private static @Nullable Full fullOf(Path file) {

@@ -1,5 +1,8 @@
 package dev.cairn.backup.archive;
 
+import java.util.stream.LongStream;
+import dev.cairn.mvcc.Revision;
+import java.nio.file.Path;
 import dev.cairn.backup.AddedPairs;
 import dev.cairn.backup.AddedPairs.Preference;
 import dev.cairn.backup.TableSource;
@@ -14,7 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
@@ -77,51 +80,62 @@ public final class PointInTime {
         return revision;
     }
 
+    /** Makes a file of a catalog readable. It may be called more than once for a file. */
+    @FunctionalInterface
+    public interface Fetcher {
+        void fetch(Path file) throws IOException;
+    }
+
+    /** Finds the way to the target in a local directory. */
+    public static PointInTime find(BackupDirectory directory, Target target, WorkProgress progress) throws IOException {
+        return find(directory.path(), directory.catalog(), file -> {}, target, progress);
+    }
+
     /**
      * Finds the backup and segments for the target, starting from the newest possible full backup. If the archive after
      * it does not reach a target revision, older backups are tried, also those of other lines.
      *
+     * @param place where the files are, for messages
+     * @param fetcher is asked only for the files that are read, and for the full backup of the result
      * @throws ArchiveException when the target cannot be restored, with the reason for the newest full backup before it
      */
-    public static PointInTime find(BackupDirectory directory, Target target, WorkProgress progress) throws IOException {
-        List<Full> fulls = new ArrayList<>(directory.fulls());
-        if (fulls.isEmpty()) {
-            throw new ArchiveException(directory.path() + " has no full backup");
+    public static PointInTime find(Path place, Catalog catalog, Fetcher fetcher, Target target, WorkProgress progress)
+            throws IOException {
+        if (catalog.fulls().isEmpty()) {
+            throw new ArchiveException(place + " has no full backup");
         }
-        fulls.removeIf(full -> isBehind(full, target));
-        if (fulls.isEmpty()) {
-            Full first = directory.fulls().get(0);
-            throw new ArchiveException("the oldest full backup in " + directory.path() + " is from " + first.time()
-                    + " at revision " + first.revision() + "; earlier states cannot be restored");
-        }
-        fulls.sort(
-                Comparator.comparing(Full::time).thenComparing(Full::revision).reversed());
-        List<Segment> segments = directory.segments();
         ArchiveException reason = null;
-        for (Full full : fulls) {
+        for (Full full : starts(catalog, target)) {
             try {
-                return new Search(full, segments, progress).find(target);
+                PointInTime found = new Search(full, catalog, fetcher, progress).find(target);
+                fetcher.fetch(full.file());
+                return found;
             } catch (ArchiveException e) {
                 if (reason == null) {
                     reason = e;
                 } else {
                     reason.addSuppressed(e);
                 }
-                // For a target time, an older backup is no alternative: revisions written after the newer one may be
-                // missing from the archive of the older.
-                if (target instanceof Target.AtTime) {
-                    break;
-                }
             }
         }
-        throw reason == null ? new ArchiveException(directory.path() + " has no full backup") : reason;
+        Full first = catalog.fulls().get(0);
+        throw reason != null
+                ? reason
+                : new ArchiveException("the oldest full backup in " + place + " is from " + first.time()
+                        + " at revision " + first.revision() + "; earlier states cannot be restored");
     }
 
-    private static boolean isBehind(Full full, Target target) {
+    /** The full backups to try, in this order. */
+    private static List<Full> starts(Catalog catalog, Target target) {
         if (target instanceof Target.AtRevision at) {
-            return full.revision() > at.revision();
+            List<Full> fulls = new ArrayList<>(catalog.fulls());
+            fulls.removeIf(full -> full.revision() > at.revision());
+            Collections.reverse(fulls);
+            return fulls;
         }
-        return target instanceof Target.AtTime at && full.time().isAfter(at.time());
+        // For a time, another backup is no alternative: its archive may lack revisions that were written by then.
+        return catalog.startFor(target instanceof Target.AtTime at ? at.time() : Instant.MAX).stream()
+                .toList();
     }
 
     /** Returns the content of the full backup, continued to the target. */
@@ -144,35 +158,38 @@ public final class PointInTime {
     /** Searches the segments that continue one full backup. */
     private static final class Search {
         private final Full full;
-        private final List<Segment> segments;
+        private final Catalog catalog;
+        private final Fetcher fetcher;
         private final WorkProgress progress;
         private final List<Piece> pieces = new ArrayList<>();
         private final NavigableMap<byte[], byte[]> leases = AddedPairs.none();
         private final Set<Long> referenced = new HashSet<>();
         private @Nullable ArchiveException flaw;
+        private boolean endsInDamage;
         private long reached;
         private long bytes;
         private @Nullable Instant seenUntil;
 
-        Search(Full full, List<Segment> all, WorkProgress progress) {
+        Search(Full full, Catalog catalog, Fetcher fetcher, WorkProgress progress) {
             this.full = full;
+            this.catalog = catalog;
+            this.fetcher = fetcher;
             this.progress = progress;
             this.reached = full.revision();
-            this.segments = all.stream()
-                    .filter(segment -> full.line().isPresent()
-                            && segment.line() == full.line().getAsLong())
-                    .sorted(Comparator.comparing(Segment::after).thenComparing(Segment::created))
-                    .toList();
         }
 
         PointInTime find(Target target) throws IOException {
+            List<Segment> segments = catalog.continuing(full);
             int read = 0;
             for (Segment segment : segments) {
                 progress.at("reading the archive", read++, segments.size());
-                // A segment that starts after a gap is useless. For a target time, all others are read: a member that
-                // was no longer the leader may have recorded that nothing was written.
-                boolean enough = target instanceof Target.AtRevision && isThere(target);
+                // A segment that starts after a gap is useless. For a target time, all that began before it are read: a
+                // member that was no longer the leader may have recorded that nothing was written.
+                boolean enough = target instanceof Target.AtTime at
+                        ? isThere(target) && Instant.ofEpochMilli(segment.created()).isAfter(at.time())
+                        : target instanceof Target.AtRevision && isThere(target);
                 if (segment.after() <= reached && !enough) {
+                    fetcher.fetch(segment.file());
                     take(segment, target);
                 }
             }
@@ -187,8 +204,19 @@ public final class PointInTime {
             if (target instanceof Target.AtRevision at) {
                 return reached >= at.revision();
             }
-            Instant until = seenUntil;
-            return target instanceof Target.AtTime at && until != null && !until.isBefore(at.time());
+            if (target instanceof Target.AtTime at) {
+                return seenUntil != null && !seenUntil.isBefore(at.time());
+            }
+            return !endsInDamage && reached >= highestNamed();
+        }
+
+        /** The highest revision that the name of a usable file shows. */
+        private long highestNamed() {
+            return LongStream.concat(
+                            catalog.fulls().stream().mapToLong(Full::revision),
+                            catalog.segments().stream().filter(catalog::hasFullFor).mapToLong(Segment::after))
+                    .max()
+                    .orElseThrow();
         }
 
         private void take(Segment segment, Target target) throws IOException {
@@ -218,6 +246,7 @@ public final class PointInTime {
                 if (reader.flaw() != null) {
                     flaw = reader.flaw();
                 }
+                endsInDamage = reader.flaw() != null && !reader.isTorn();
             }
             if (reached > before) {
                 pieces.add(new Piece(segment, before, reached));
@@ -258,8 +287,13 @@ public final class PointInTime {
                     + (seenUntil == null ? "" : " at " + seenUntil);
             String wanted = target instanceof Target.AtRevision at
                     ? "revision " + at.revision()
-                    : target instanceof Target.AtTime at ? String.valueOf(at.time()) : "";
+                    : target instanceof Target.AtTime at ? String.valueOf(at.time()) : "the newest state";
             String why = full.line().isEmpty() ? "; no revisions were archived after it" : "";
+            if (target instanceof Target.Latest) {
+                long highest = highestNamed();
+                why = (highest > reached ? ", but other backups reach at least revision " + highest : "")
+                        + "; choose with --to-revision or --to-time";
+            }
             ArchiveException damage = flaw;
             return new ArchiveException(
                     wanted + " cannot be restored: " + end + why + (damage == null ? "" : "; " + damage.getMessage()));
@@ -317,8 +351,8 @@ public final class PointInTime {
         /** Ends the current bucket: the full backup has no more pairs for it. */
         private void close() throws IOException {
             if (KEY.equals(open)) {
-                for (Piece piece : pieces) {
-                    copy(piece);
+                for (int i = 0; i < pieces.size(); i++) {
+                    copy(pieces.get(i), i == 0 ? null : pieces.get(i - 1).segment());
                 }
             }
             added.finish();
@@ -332,16 +366,19 @@ public final class PointInTime {
             }
         }
 
-        private void copy(Piece piece) throws IOException {
+        private void copy(Piece piece, @Nullable Segment previous) throws IOException {
             try (SegmentReader reader = SegmentReader.open(piece.segment())) {
                 long complete = piece.after();
+                boolean first = true;
                 for (Group group = reader.next(); group != null; group = reader.next()) {
                     for (RevisionTail.Row row : group.rows()) {
                         long main = row.revision().main();
                         if (main > piece.after() && main <= piece.upTo()) {
-                            out.pair(
-                                    EtcdRevision.encode(row.revision(), row.tombstone()),
-                                    row.keyValue().toByteArray());
+                            if (first && row.revision().sub() > 0) {
+                                copyBeginning(row.revision(), piece.segment(), previous);
+                            }
+                            first = false;
+                            copy(row);
                         }
                     }
                     complete = group.complete();
@@ -351,6 +388,30 @@ public final class PointInTime {
                 }
                 throw new ArchiveException(piece.segment().file() + " was modified while it was read");
             }
+        }
+
+        /** Earlier releases could begin a segment within a revision. Its first rows then end the previous segment. */
+        private void copyBeginning(Revision rest, Segment segment, @Nullable Segment previous) throws IOException {
+            long copied = 0;
+            if (previous != null) {
+                try (SegmentReader reader = SegmentReader.open(previous)) {
+                    for (Group group = reader.next(); group != null; group = reader.next()) {
+                        for (RevisionTail.Row row : group.rows()) {
+                            if (row.revision().main() == rest.main() && row.revision().sub() < rest.sub()) {
+                                copy(row);
+                                copied++;
+                            }
+                        }
+                    }
+                }
+            }
+            if (copied < rest.sub()) {
+                throw new ArchiveException(segment.file() + " lacks the beginning of revision " + rest.main());
+            }
+        }
+
+        private void copy(RevisionTail.Row row) throws IOException {
+            out.pair(EtcdRevision.encode(row.revision(), row.tombstone()), row.keyValue().toByteArray());
         }
     }
 }

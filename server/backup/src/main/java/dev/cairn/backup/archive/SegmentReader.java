@@ -29,6 +29,7 @@ public final class SegmentReader implements AutoCloseable {
     private long complete;
     private @Nullable Revision last;
     private @Nullable ArchiveException flaw;
+    private boolean torn;
 
     private SegmentReader(BackupDirectory.Segment segment, FileChannel channel, boolean bodies) throws IOException {
         this.file = segment.file();
@@ -61,7 +62,7 @@ public final class SegmentReader implements AutoCloseable {
     }
 
     /** Opens a segment to read only the headers of its groups. This is fast, but the result is only an estimate. */
-    static SegmentReader skimming(BackupDirectory.Segment segment) throws IOException {
+    public static SegmentReader skimming(BackupDirectory.Segment segment) throws IOException {
         return open(segment, false);
     }
 
@@ -156,6 +157,11 @@ public final class SegmentReader implements AutoCloseable {
         return flaw;
     }
 
+    /** Whether the {@link #flaw} is only that the file ends within a group, as after a crash. */
+    boolean isTorn() {
+        return torn;
+    }
+
     private @Nullable ByteBuffer read(int length) throws IOException {
         return readAt(offset, length);
     }
@@ -176,6 +182,7 @@ public final class SegmentReader implements AutoCloseable {
     }
 
     private ArchiveException torn() {
+        torn = true;
         return new ArchiveException(file, offset, "unexpected end of file");
     }
 

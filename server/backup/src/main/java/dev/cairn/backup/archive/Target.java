@@ -18,4 +18,7 @@ public sealed interface Target {
      * that was certainly written by then.
      */
     record AtTime(Instant time) implements Target {}
+
+    /** The newest state that the backups hold. */
+    record Latest() implements Target {}
 }

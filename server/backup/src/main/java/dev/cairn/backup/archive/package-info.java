@@ -5,7 +5,8 @@
  * <p>Read {@link dev.cairn.backup.archive.BackupDirectory} first (file names), then
  * {@link dev.cairn.backup.archive.ArchiveFormat} (the binary format of a segment, and damage to it),
  * {@code SegmentWriter} and {@link dev.cairn.backup.archive.SegmentReader}; then
- * {@link dev.cairn.backup.archive.PointInTime}, which finds the files needed to restore a revision.
+ * {@link dev.cairn.backup.archive.PointInTime}, which finds the files needed to restore a revision in a
+ * {@link dev.cairn.backup.archive.Catalog}.
  *
  * <p><b>Lines.</b> A line is a stretch of history without a gap, identified by a random number. Full backups and
  * segments have it in their names. When continuity cannot be proved, a new line begins, with its own full backup. So

@@ -1,5 +1,6 @@
 package dev.cairn.backup.directory;
 
+import java.io.Closeable;
 import dev.cairn.backup.DatabaseWriter;
 import dev.cairn.backup.SnapshotRestore;
 import dev.cairn.backup.TableSource;
@@ -136,6 +137,22 @@ public final class RestoredDirectory {
      */
     public long write(TableSource content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
             throws IOException, StartException {
+        return write(scratch -> content, cluster, revisionBump, progress);
+    }
+
+    /** A snapshot that needs room for files of its own, such as downloads. */
+    @FunctionalInterface
+    public interface Source extends Closeable {
+        /** @param scratch an empty, private directory; it is removed after {@link #close}, or by the next restore */
+        TableSource open(Path scratch) throws IOException;
+
+        @Override
+        default void close() throws IOException {}
+    }
+
+    /** Like {@link #write(TableSource, RestoredCluster, long, WorkProgress)}. Opens and closes the source. */
+    public long write(Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
+            throws IOException, StartException {
         boolean isNew = !Files.exists(dataDir);
         createPrivate(dataDir);
         Path unfinished = dataDir.resolve(MEMBER + UNFINISHED);
@@ -188,7 +205,7 @@ public final class RestoredDirectory {
     }
 
     private long make(
-            Path unfinished, TableSource content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
+            Path unfinished, Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
             throws IOException {
         removeContent(unfinished);
         Path snap = unfinished.resolve("snap");
@@ -196,10 +213,16 @@ public final class RestoredDirectory {
         List<Member> members = cluster.members();
         long index = members.size();
         long term = FoundingLog.TERM;
-        long bytes = DatabaseWriter.write(
-                new SnapshotRestore(members, index, term, revisionBump).restored(content),
-                snap.resolve("db"),
-                progress);
+        Path scratch = unfinished.resolve("scratch");
+        createPrivate(scratch);
+        long bytes;
+        try (content) {
+            bytes = DatabaseWriter.write(
+                    new SnapshotRestore(members, index, term, revisionBump).restored(content.open(scratch)),
+                    snap.resolve("db"),
+                    progress);
+        }
+        removeTree(scratch);
 
         Cluster.View view = new Cluster.View(members, Set.of(), null, null);
         ConfState confState = ConfStateFormat.confState(view);

@@ -119,7 +119,7 @@ final class RevisionArchive {
         return openFile;
     }
 
-    /** Starts a new segment after a full backup, so that the current one can be deleted later. Any thread. */
+    /** Ends the current segment soon, so that it can be uploaded, or deleted after a full backup. Any thread. */
     void rollSegment() {
         rollWanted = true;
     }

@@ -1,5 +1,12 @@
 package dev.cairn.backup.schedule;
 
+import java.util.function.Function;
+import java.util.Objects;
+import dev.cairn.files.FileFailures;
+import dev.cairn.member.api.StartException;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.config.UploadSettings;
+import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.config.BackupSettings;
@@ -15,9 +22,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> {@code archive} calls {@link RevisionArchive#work}. {@code full} checks {@link BackupSchedule} and
  * writes full backups, one at a time, which may take minutes. Work that falls due while the same thread is still busy
  * is skipped. The thread that stops the server calls {@link #close}, after the duty has ended and before the store is
- * closed.
+ * closed. {@link ScheduledUploads} has two more threads.
  */
 public final class ScheduledBackups implements Duty, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledBackups.class);
@@ -47,30 +52,29 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     private final BooleanSupplier leading;
     private final BackupSchedule schedule;
     private final @Nullable RevisionArchive archive;
-    private final ExecutorService fullThread;
-    private final ExecutorService archiveThread;
+    private final @Nullable ScheduledUploads uploads;
+    private final Worker fullWorker;
+    private final Worker archiveWorker;
     private final Clock clock;
     private final NanoClock nanos;
     private final BackupMetrics metrics;
-    private final AtomicBoolean archiving = new AtomicBoolean();
-    private final AtomicBoolean takingFull = new AtomicBoolean();
     private long nextNanos;
     private volatile boolean stopping;
 
     /**
+     * @param bucket the result of {@link #openBucket}
      * @param leading whether this member is the leader
      * @param newLine returns a random number for each new line of the archive
-     * @param fullThread has one thread
-     * @param archiveThread has one thread
+     * @param newThread returns a pool of one thread with this name
      */
     public ScheduledBackups(
             BackupSettings settings,
+            @Nullable BackupBucket bucket,
             MvccStore store,
             MemberIdentity identity,
             BooleanSupplier leading,
             LongSupplier newLine,
-            ExecutorService fullThread,
-            ExecutorService archiveThread,
+            Function<String, ExecutorService> newThread,
             Clock clock,
             NanoClock nanos,
             BackupMetrics metrics) {
@@ -84,8 +88,8 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 ? new RevisionArchive(
                         store, directory, identity.clusterId(), member, this.leading, newLine, clock, nanos, metrics)
                 : null;
-        this.fullThread = fullThread;
-        this.archiveThread = archiveThread;
+        this.fullWorker = new Worker(newThread.apply("etcd-fullbackup"));
+        this.archiveWorker = new Worker(newThread.apply("etcd-archive"));
         this.clock = clock;
         this.nanos = nanos;
         this.metrics = metrics;
@@ -98,6 +102,25 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 .addKeyValue("rate-limit", settings.bytesPerSecond())
                 .addKeyValue("archive", settings.archive())
                 .log();
+        UploadSettings upload = settings.upload();
+        this.uploads = upload == null
+                ? null
+                : new ScheduledUploads(settings, upload, Objects.requireNonNull(bucket, "bucket"), directory, member, this.leading, newThread, clock, nanos, metrics);
+    }
+
+    /**
+     * Prepares the bucket of {@code --backup-url}, without using the network. It is a step of its own, so that a wrong
+     * key file ends the start before the data directory is opened.
+     *
+     * @return null if there is no bucket
+     */
+    public static @Nullable BackupBucket openBucket(ServerConfig config) throws StartException {
+        UploadSettings upload = config.backups().map(BackupSettings::upload).orElse(null);
+        try {
+            return upload == null ? null : BackupBucket.open(upload.url(), upload.keyFile());
+        } catch (IOException e) {
+            throw new StartException("cannot use --backup-url: " + FileFailures.text(e), e);
+        }
     }
 
     @Override
@@ -107,34 +130,19 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         }
         nextNanos = nowNanos + CHECK_NANOS;
         RevisionArchive revisions = archive;
-        if (revisions != null) {
-            run(archiveThread, archiving, revisions::work);
+        if (uploads != null) {
+            uploads.tick(nowNanos, revisions);
         }
-        run(fullThread, takingFull, this::checkSchedule);
+        if (revisions != null) {
+            archiveWorker.offer(revisions::work);
+        }
+        fullWorker.offer(this::checkSchedule);
         return 1;
     }
 
     @Override
     public long nextDeadlineNanos() {
         return nextNanos;
-    }
-
-    private static void run(ExecutorService thread, AtomicBoolean running, Runnable work) {
-        if (!running.compareAndSet(false, true)) {
-            return;
-        }
-        try {
-            thread.execute(() -> {
-                try {
-                    work.run();
-                } finally {
-                    running.set(false);
-                }
-            });
-        } catch (RejectedExecutionException e) {
-            // The server is stopping.
-            running.set(false);
-        }
     }
 
     /** Writes a full backup if one is due. Runs on the thread for full backups; tests call it directly. */
@@ -214,16 +222,19 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     @Override
     public void close() {
         stopping = true;
-        archiveThread.shutdown();
-        fullThread.shutdownNow();
+        if (uploads != null) {
+            uploads.close();
+        }
+        archiveWorker.thread.shutdown();
+        fullWorker.thread.shutdownNow();
         try {
-            if (archiveThread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+            if (archiveWorker.thread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
                 RevisionArchive revisions = archive;
                 if (revisions != null) {
                     revisions.close();
                 }
             }
-            if (!fullThread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+            if (!fullWorker.thread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
                 LOG.warn("timed out waiting for full backup to stop");
             }
         } catch (InterruptedException e) {

@@ -1,5 +1,10 @@
 package dev.cairn.backup.schedule;
 
+import dev.cairn.backup.archive.SegmentWriter;
+import dev.cairn.backup.archive.SegmentHeader;
+import dev.cairn.backup.archive.Group;
+import dev.cairn.mvcc.snapshot.RevisionTail;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -115,6 +120,32 @@ class RevisionArchiveTest {
         long revision = fixture.store.currentRevision();
         assertThat(fixture.restored(revision).at(revision).keySet())
                 .isEqualTo(fixture.history().at(revision).keySet());
+    }
+
+    @Test
+    void shouldJoinARevisionThatAnEarlierReleaseSplitBetweenSegments() throws IOException {
+        fixture.full(OptionalLong.of(7));
+        fixture.put("small", 0);
+        fixture.putLarge(3, 10);
+        List<RevisionTail.Row> rows;
+        try (RevisionTail tail = fixture.store.tail(1)) {
+            rows = tail.next(1 << 20).rows();
+        }
+        Path first = segment(1, new Group(0, 2, rows.subList(0, 3), List.of()));
+        segment(2, new Group(0, 3, rows.subList(3, 4), List.of()));
+        checkEveryRevision(1);
+
+        Files.delete(first);
+        segment(1, new Group(0, 2, rows.subList(0, 1), List.of()));
+        assertThatThrownBy(() -> fixture.restored(3)).hasMessageEndingWith("lacks the beginning of revision 3");
+    }
+
+    private Path segment(long after, Group group) throws IOException {
+        SegmentHeader header = new SegmentHeader(BackupFixture.CLUSTER, 1, 7, after, fixture.clock.millis());
+        try (SegmentWriter writer = SegmentWriter.create(fixture.directory, header)) {
+            writer.append(group);
+            return writer.file();
+        }
     }
 
     @Test

@@ -38,7 +38,7 @@ class ScheduledBackupsTest {
     }
 
     /** Runs each task at once on the calling thread. */
-    private static final class Direct extends AbstractExecutorService {
+    static final class Direct extends AbstractExecutorService {
         private boolean shut;
 
         @Override
@@ -75,13 +75,13 @@ class ScheduledBackupsTest {
 
     private ScheduledBackups member(long id, Path directory, boolean archive) {
         return new ScheduledBackups(
-                new BackupSettings(directory, Duration.ofHours(1), 3, 0, archive),
+                new BackupSettings(directory, Duration.ofHours(1), 3, 0, archive, null),
+                null,
                 fixture.store,
                 new MemberIdentity(BackupFixture.CLUSTER, id),
                 () -> leader == id,
                 fixture.random::nextLong,
-                new Direct(),
-                new Direct(),
+                name -> new Direct(),
                 fixture.clock,
                 fixture::nanos,
                 fixture.metrics);

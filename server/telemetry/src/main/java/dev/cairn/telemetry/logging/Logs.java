@@ -182,6 +182,8 @@ public final class Logs {
         Level level = fatalOnly ? Level.ERROR : level(settings.level());
         root.setLevel(level);
         context.getLogger("io").setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
+        // The AWS SDK's debug lines contain the headers of requests, with their tokens.
+        context.getLogger("software.amazon").setLevel(context.getLogger("io").getLevel());
         return appender;
     }
 

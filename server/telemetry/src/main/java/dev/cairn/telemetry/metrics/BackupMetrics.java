@@ -1,5 +1,6 @@
 package dev.cairn.telemetry.metrics;
 
+import org.jspecify.annotations.Nullable;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Metrics of scheduled backups. They only exist if backups are scheduled. Thread-safe. */
@@ -22,7 +23,13 @@ public final class BackupMetrics {
     public final Counter archiveBytes;
     public final Counter archiveGaps;
 
+    private final Registry registry;
+    private final Family<Counter> failures;
+    private final Family<Gauge> failing;
+    private volatile @Nullable UploadMetrics uploads;
+
     BackupMetrics(Registry registry) {
+        this.registry = registry;
         lastSuccessSeconds = registry.gauge(
                 "cairn_backup_last_success_timestamp_seconds", "Time of the newest full backup in the directory.");
         registry.gauge(
@@ -32,11 +39,11 @@ public final class BackupMetrics {
         lastBytes = registry.gauge("cairn_backup_last_bytes", "Size of the last full backup.");
         lastRevision = registry.gauge("cairn_backup_last_revision", "Newest revision in the last full backup.");
         taken = registry.counter("cairn_backup_taken_total", "Full backups written and verified.");
-        Family<Counter> failures = registry.counters(
-                "cairn_backup_failures_total", "Failed attempts to write a full backup or the archive.", "kind");
+        failures = registry.counters(
+                "cairn_backup_failures_total", "Failed attempts to write a full backup or the archive, or to upload.", "kind");
         fullFailures = failures.with("full");
         archiveFailures = failures.with("archive");
-        Family<Gauge> failing =
+        failing =
                 registry.gauges("cairn_backup_failing", "1 from a failure until the next success.", "kind");
         fullFailing = failing.with("full");
         archiveFailing = failing.with("archive");
@@ -45,5 +52,17 @@ public final class BackupMetrics {
         archiveBytes = registry.counter("cairn_backup_archive_bytes_total", "Bytes written to the archive.");
         archiveGaps = registry.counter(
                 "cairn_backup_archive_gaps_total", "Gaps in the archive, each closed by a new full backup.");
+    }
+
+    /** Registers the metrics of uploads. Must be called once, before the port serves, and only if there is a bucket. */
+    public UploadMetrics uploads() {
+        UploadMetrics created = new UploadMetrics(registry, failures.with("upload"), failing.with("upload"));
+        uploads = created;
+        return created;
+    }
+
+    /** Null unless {@link #uploads()} was called. */
+    public @Nullable UploadMetrics scheduledUploads() {
+        return uploads;
     }
 }

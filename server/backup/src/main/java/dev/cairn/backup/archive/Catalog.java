@@ -1,0 +1,102 @@
+package dev.cairn.backup.archive;
+
+import java.util.Optional;
+import dev.cairn.backup.archive.BackupDirectory.Full;
+import dev.cairn.backup.archive.BackupDirectory.Segment;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/**
+ * The full backups and segments of one cluster, in a directory or in a bucket, and what their names tell. Immutable;
+ * reads no file.
+ *
+ * @param fulls oldest first
+ * @param segments by revision, then by time of creation
+ */
+public record Catalog(List<Full> fulls, List<Segment> segments) {
+    public Catalog {
+        fulls = fulls.stream()
+                .distinct()
+                .sorted(Comparator.comparing(Full::time).thenComparing(Full::revision))
+                .toList();
+        segments = segments.stream()
+                .distinct()
+                .sorted(Comparator.comparingLong(Segment::after).thenComparingLong(Segment::created))
+                .toList();
+    }
+
+    /** The files of both catalogs. */
+    public Catalog and(Catalog other) {
+        return new Catalog(
+                Stream.concat(fulls.stream(), other.fulls.stream()).toList(),
+                Stream.concat(segments.stream(), other.segments.stream()).toList());
+    }
+
+    /**
+     * The segments that may tell something about the time after a full backup. These are all of its line, except those
+     * whose writer had begun another one before the backup. Segments of different members can overlap, so a successor
+     * by another member proves nothing.
+     */
+    public List<Segment> continuing(Full full) {
+        List<Segment> line = segments.stream()
+                .filter(segment -> full.line().equals(OptionalLong.of(segment.line())))
+                .toList();
+        // The time of a full backup is rounded up.
+        long begun = full.time().minusSeconds(1).toEpochMilli();
+        Map<Long, Segment> lastBefore = new HashMap<>();
+        for (Segment segment : line) {
+            if (segment.after() <= full.revision() && segment.created() < begun) {
+                lastBefore.put(segment.member(), segment);
+            }
+        }
+        return line.stream()
+                .filter(segment -> {
+                    Segment last = lastBefore.getOrDefault(segment.member(), segment);
+                    return segment.after() > last.after() || segment.created() >= last.created();
+                })
+                .toList();
+    }
+
+    /**
+     * The full backup from which to restore a time: the newest one before it, of the line that was being written then.
+     * That is the line in which a file was begun last. Members with separate directories each have their own line, and
+     * continue it whenever they lead, so in a bucket it need not be the line with the newest full backup.
+     */
+    Optional<Full> startFor(Instant time) {
+        Map<OptionalLong, Instant> lastBegun = new HashMap<>();
+        for (Segment segment : segments) {
+            Instant created = Instant.ofEpochMilli(segment.created());
+            if (!created.isAfter(time)) {
+                lastBegun.merge(OptionalLong.of(segment.line()), created, Catalog::later);
+            }
+        }
+        return fulls.stream()
+                .filter(full -> !full.time().isAfter(time))
+                .max(Comparator.comparing(
+                                (Full full) -> later(full.time(), lastBegun.getOrDefault(full.line(), Instant.MIN)))
+                        .thenComparing(Full::time)
+                        .thenComparing(Full::revision));
+    }
+
+    /** The time at which the newest file was begun; {@link Instant#MIN} if there is none. */
+    public Instant newest() {
+        return Stream.concat(
+                        fulls.stream().map(Full::time),
+                        segments.stream().map(segment -> Instant.ofEpochMilli(segment.created())))
+                .reduce(Instant.MIN, Catalog::later);
+    }
+
+    /** Whether a full backup of the segment's line is present. Without one, a segment is of no use. */
+    public boolean hasFullFor(Segment segment) {
+        return fulls.stream().anyMatch(full -> full.line().equals(OptionalLong.of(segment.line())));
+    }
+
+    private static Instant later(Instant one, Instant other) {
+        return one.isAfter(other) ? one : other;
+    }
+}

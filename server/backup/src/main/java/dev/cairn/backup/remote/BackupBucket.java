@@ -1,0 +1,153 @@
+package dev.cairn.backup.remote;
+
+import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.archive.Catalog;
+import dev.cairn.config.BucketUrl;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The copy of a backup directory in a bucket. Immutable.
+ *
+ * <p>Below the prefix, an object has the name of its file below the backup directory, followed by {@code .enc} if it is
+ * encrypted. Callers name an object by the path of that file, which need not exist. With a key, only encrypted objects
+ * are written and read, because anyone who can write to the bucket could forge the others.
+ */
+public final class BackupBucket {
+    static final String ENCRYPTED = ".enc";
+    private static final int BLOCK_BYTES = 64 << 10;
+
+    private final Bucket bucket;
+    private final BucketUrl url;
+    private final @Nullable Encryption encryption;
+
+    /**
+     * The objects of one cluster.
+     *
+     * @param usable those that are encrypted if there is a key, and otherwise those that are not
+     * @param other the rest
+     * @param bytes the sizes of the usable objects
+     */
+    public record Listing(Catalog usable, Catalog other, Map<Path, Long> bytes) {}
+
+    public BackupBucket(Bucket bucket, BucketUrl url, @Nullable Encryption encryption) {
+        this.bucket = bucket;
+        this.url = url;
+        this.encryption = encryption;
+    }
+
+    /** Reads the key and other local files. Uses no network. */
+    public static BackupBucket open(BucketUrl url, @Nullable Path keyFile) throws IOException {
+        BucketProvider provider = ServiceLoader.load(BucketProvider.class, BucketProvider.class.getClassLoader())
+                .findFirst()
+                .orElseThrow(() -> new IOException("the embedded server has no S3 client; use bin/etcd"));
+        return new BackupBucket(provider.bucket(url), url, keyFile == null ? null : provider.encryption(keyFile));
+    }
+
+    public BucketUrl url() {
+        return url;
+    }
+
+    public boolean encrypts() {
+        return encryption != null;
+    }
+
+    /** The same bucket, one level higher. */
+    BackupBucket parent() {
+        return new BackupBucket(bucket, url.parent(), encryption);
+    }
+
+    /** The names directly below the prefix; those of further levels end with a slash. */
+    List<String> names() throws IOException {
+        return bucket.list(url.key(""), "").keySet().stream().sorted().toList();
+    }
+
+    /** Lists all full backups, and the segments that begin after this revision or later. */
+    public Listing list(BackupDirectory directory, long after) throws IOException {
+        Map<Path, Long> usable = new HashMap<>();
+        Map<Path, Long> other = new HashMap<>();
+        for (Path level : List.of(directory.path(), directory.archive())) {
+            String from = level.equals(directory.path()) ? "" : BackupDirectory.segmentPrefix(after);
+            bucket.list(url.key(directory.relative(level) + '/'), from).forEach((name, bytes) -> {
+                boolean encrypted = name.endsWith(ENCRYPTED);
+                String plain = encrypted ? name.substring(0, name.length() - ENCRYPTED.length()) : name;
+                if (BackupDirectory.isBackup(plain)) {
+                    (encrypted == encrypts() ? usable : other).put(level.resolve(plain), bytes);
+                }
+            });
+        }
+        return new Listing(directory.catalog(usable.keySet()), directory.catalog(other.keySet()), usable);
+    }
+
+    /** The size of the object for a file of this size. */
+    public long storedBytes(long fileBytes) {
+        return encryption == null ? fileBytes : encryption.encryptedBytes(fileBytes);
+    }
+
+    /**
+     * Uploads the first bytes of a file.
+     *
+     * @param read is told the size of each block that was read; it may wait, or throw to cancel the upload
+     */
+    public void upload(BackupDirectory directory, Path file, long bytes, LongConsumer read) throws IOException {
+        String name = directory.relative(file);
+        try (InputStream in = Files.newInputStream(file)) {
+            bucket.put(key(name, encrypts()), storedBytes(bytes), stored -> {
+                OutputStream out = encryption == null ? stored : encryption.encrypt(stored, name);
+                if (copy(in, out, bytes, read) < bytes) {
+                    throw new EOFException(file + " became shorter during its upload");
+                }
+                // Not after a failure, because closing marks an encrypted content as complete.
+                out.close();
+            });
+        }
+    }
+
+    /**
+     * Downloads and decrypts an object.
+     *
+     * @param name below the prefix, without the suffix for encryption
+     * @param written is told the size of each block that was written
+     */
+    void download(String name, Path file, LongConsumer written) throws IOException {
+        String key = key(name, encrypts());
+        try (InputStream stored = bucket.get(key);
+                OutputStream out = Files.newOutputStream(file)) {
+            copy(encryption == null ? stored : encryption.decrypt(stored, name), out, Long.MAX_VALUE, written);
+        }
+    }
+
+    private static long copy(InputStream in, OutputStream out, long bytesMax, LongConsumer copied) throws IOException {
+        byte[] block = new byte[BLOCK_BYTES];
+        long done = 0;
+        while (done < bytesMax) {
+            int count = in.read(block, 0, (int) Math.min(block.length, bytesMax - done));
+            if (count < 0) {
+                break;
+            }
+            out.write(block, 0, count);
+            done += count;
+            copied.accept(count);
+        }
+        return done;
+    }
+
+    /** Removes the object of a file, one of {@link Listing#usable} or one of {@link Listing#other}. */
+    public void delete(BackupDirectory directory, Path file, boolean usable) throws IOException {
+        bucket.delete(key(directory.relative(file), usable == encrypts()));
+    }
+
+    private String key(String name, boolean encrypted) {
+        return url.key(encrypted ? name + ENCRYPTED : name);
+    }
+}

@@ -1,0 +1,20 @@
+package dev.cairn.backup.remote;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+
+/**
+ * Authenticated encryption of streams. Thread-safe. The name of an object is authenticated with its content, so one
+ * object cannot stand in for another.
+ */
+public interface Encryption {
+    /** The size of a content after encryption. */
+    long encryptedBytes(long plainBytes);
+
+    /** Returns the stream for the content, which must be closed at its end. */
+    OutputStream encrypt(OutputStream to, String name) throws IOException;
+
+    /** Returns the content. The stream fails before it returns a byte that was changed, and at a premature end. */
+    InputStream decrypt(InputStream from, String name) throws IOException;
+}

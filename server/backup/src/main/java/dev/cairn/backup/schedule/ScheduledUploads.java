@@ -1,0 +1,150 @@
+package dev.cairn.backup.schedule;
+
+import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.remote.BackupBucket;
+import dev.cairn.config.BackupSettings;
+import dev.cairn.config.UploadSettings;
+import dev.cairn.files.FileFailures;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.telemetry.metrics.BackupMetrics;
+import dev.cairn.telemetry.metrics.UploadMetrics;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs {@link Uploads} on two threads, and tries again after failures. The housekeeping thread calls {@link #tick} once
+ * a second, and never waits for them. Nor does {@link #close}: they are daemons that only read the backup directory,
+ * and the next start uploads what they left.
+ */
+final class ScheduledUploads implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ScheduledUploads.class);
+
+    private final BackupSettings backups;
+    private final UploadSettings settings;
+    private final BooleanSupplier leading;
+    private final NanoClock nanos;
+    private final BackupMetrics backupMetrics;
+    private final UploadMetrics metrics;
+    private final Uploads uploads;
+    private final Worker fullWorker;
+    private final Worker segmentWorker;
+    private final UploadSchedule fullSchedule = new UploadSchedule();
+    private final UploadSchedule segmentSchedule = new UploadSchedule();
+    private long rollNanos;
+
+    /** Written by the thread for full backups. */
+    private volatile long fullsUploaded;
+
+    private volatile boolean stopping;
+
+    @FunctionalInterface
+    private interface Attempt {
+        void run() throws IOException;
+    }
+
+    /** @param newThread returns a pool of one thread with this name */
+    ScheduledUploads(
+            BackupSettings backups,
+            UploadSettings settings,
+            BackupBucket bucket,
+            BackupDirectory directory,
+            long member,
+            BooleanSupplier leading,
+            Function<String, ExecutorService> newThread,
+            Clock clock,
+            NanoClock nanos,
+            BackupMetrics backupMetrics) {
+        this.backups = backups;
+        this.settings = settings;
+        this.leading = leading;
+        this.nanos = nanos;
+        this.backupMetrics = backupMetrics;
+        this.metrics = backupMetrics.uploads();
+        this.uploads = new Uploads(bucket, directory, member, settings.retention(), leading, clock, metrics);
+        this.fullWorker = new Worker(newThread.apply("etcd-upload"));
+        this.segmentWorker = new Worker(newThread.apply("etcd-upload-log"));
+        this.rollNanos = nanos.nanos();
+        metrics.ageSeconds.setSupplier(uploads::ageSeconds);
+        metrics.revision.setSupplier(uploads::revision);
+        metrics.windowSeconds.set((backups.archive() ? settings.interval() : backups.interval()).toSeconds());
+        metrics.failing.setSupplier(() -> fullSchedule.isFailing() || segmentSchedule.isFailing() ? 1 : 0);
+        LOG.atInfo()
+                .setMessage("enabled uploads of backups")
+                .addKeyValue("url", settings.url())
+                .addKeyValue("interval", settings.interval())
+                .addKeyValue("retention", settings.retention())
+                .addKeyValue("encrypted", bucket.encrypts())
+                .log();
+    }
+
+    void tick(long nowNanos, @Nullable RevisionArchive archive) {
+        if (archive != null && nowNanos - rollNanos >= settings.interval().toNanos()) {
+            rollNanos = nowNanos;
+            archive.rollSegment();
+        }
+        if (!leading.getAsBoolean()) {
+            uploads.follow();
+        }
+        fullWorker.offer(this::checkFulls);
+        segmentWorker.offer(() -> checkSegments(archive == null ? () -> null : archive::openFile));
+    }
+
+    private void checkFulls() {
+        Object state = List.of(leading.getAsBoolean(), backupMetrics.lastSuccessSeconds.value(), fullsUploaded);
+        attempt(fullSchedule, state, () -> {
+            if (uploads.copyFulls(rate(backups.bytesPerSecond()))) {
+                fullsUploaded++;
+            }
+        });
+    }
+
+    /** Segments have no rate limit, because they must keep up with the writes. */
+    private void checkSegments(Supplier<@Nullable Path> openFile) {
+        Object state = Arrays.asList(leading.getAsBoolean(), openFile.get(), fullsUploaded);
+        attempt(segmentSchedule, state, () -> uploads.copySegments(openFile, rate(0)));
+    }
+
+    private RateLimit rate(long bytesPerSecond) {
+        return new RateLimit(bytesPerSecond, nanos, TimeUnit.NANOSECONDS::sleep, () -> !stopping);
+    }
+
+    private void attempt(UploadSchedule schedule, Object state, Attempt attempt) {
+        if (!schedule.isDue(state, nanos.nanos())) {
+            return;
+        }
+        try {
+            attempt.run();
+            schedule.succeeded(state, nanos.nanos());
+        } catch (IOException | RuntimeException | LinkageError e) {
+            // The libraries are loaded here, and a runtime made by jlink may lack a module that they need.
+            if (stopping) {
+                return;
+            }
+            schedule.failed(nanos.nanos());
+            metrics.failures.increment();
+            LOG.atWarn()
+                    .setMessage("failed to upload backups")
+                    .addKeyValue("url", settings.url())
+                    .addKeyValue("error", e instanceof IOException ? FileFailures.text(e) : e.toString())
+                    .log();
+        }
+    }
+
+    @Override
+    public void close() {
+        stopping = true;
+        fullWorker.thread.shutdownNow();
+        segmentWorker.thread.shutdownNow();
+    }
+}

@@ -1,0 +1,43 @@
+package dev.cairn.backup.schedule;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a directory is compared with its bucket: after a change, after a failure, and now and then in case
+ * someone has changed the bucket. Confined to one thread at a time; reads no clock.
+ */
+final class UploadSchedule {
+    /** The pause after a failure doubles from the first value to the second. */
+    private static final long RETRY_NANOS_MIN = Duration.ofSeconds(1).toNanos();
+
+    private static final long RETRY_NANOS_MAX = Duration.ofMinutes(1).toNanos();
+    private static final long RECHECK_NANOS = Duration.ofMinutes(10).toNanos();
+
+    private @Nullable Object done;
+    private long nextNanos;
+    private volatile long pauseNanos;
+
+    /** @param state a value that changes whenever there may be something new to upload */
+    boolean isDue(Object state, long nowNanos) {
+        return (!isFailing() && !state.equals(done)) || nowNanos - nextNanos >= 0;
+    }
+
+    /** @param state as it was before the attempt */
+    void succeeded(Object state, long nowNanos) {
+        done = state;
+        pauseNanos = 0;
+        nextNanos = nowNanos + RECHECK_NANOS;
+    }
+
+    void failed(long nowNanos) {
+        long pause = Math.min(RETRY_NANOS_MAX, Math.max(RETRY_NANOS_MIN, 2 * pauseNanos));
+        pauseNanos = pause;
+        nextNanos = nowNanos + pause;
+    }
+
+    /** Whether the last attempt has failed. Any thread. */
+    boolean isFailing() {
+        return pauseNanos > 0;
+    }
+}

@@ -1,0 +1,124 @@
+package dev.cairn.s3;
+
+import dev.cairn.config.BucketUrl;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+
+/** Configures the SDK's client so that other vendors understand it, and that no request waits for ever. Immutable. */
+final class Connections {
+    private static final int CONNECT_MILLIS = 10_000;
+
+    private final BucketUrl url;
+    private final Duration limit;
+
+    /** Null for the JDK's authorities. */
+    private final @Nullable KeyStore trusted;
+
+    /** @param limit for one attempt of a request, and for each read of a download */
+    Connections(BucketUrl url, Duration limit) throws IOException {
+        this.url = url;
+        this.limit = limit;
+        Path caFile = url.caFile();
+        this.trusted = caFile == null ? null : authorities(caFile);
+    }
+
+    private static KeyStore authorities(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                store.setCertificateEntry("authority-" + store.size(), each);
+            }
+            if (store.size() == 0) {
+                throw new IOException("ca-file " + file + " contains no certificate");
+            }
+            return store;
+        } catch (GeneralSecurityException e) {
+            throw new IOException("ca-file " + file + " must contain certificates in PEM: " + e.getMessage(), e);
+        }
+    }
+
+    /** Loads the SDK, which takes about a second. Credentials are looked for at the first request. */
+    S3Client newClient() {
+        SSLSocketFactory sockets = new AbortableSockets(tls());
+        Region region = region();
+        S3ClientBuilder builder = S3Client.builder()
+                .httpClient(UrlConnectionHttpClient.create(target -> connect(target, sockets)))
+                .region(region == null ? Region.US_EAST_1 : region)
+                // Amazon answers with the region of the bucket.
+                .crossRegionAccessEnabled(region == null && url.endpoint() == null)
+                .forcePathStyle(url.pathStyle())
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                // Not every vendor reads signed chunks. After "Expect", the JDK drops the text of an error.
+                .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
+                .overrideConfiguration(client -> client.apiCallAttemptTimeout(limit));
+        if (url.endpoint() != null) {
+            builder.endpointOverride(url.endpoint());
+        }
+        return builder.build();
+    }
+
+    /** Null if none is configured. Unlike the SDK's own search, this does not ask the machine's metadata service. */
+    private @Nullable Region region() {
+        if (url.region() != null) {
+            return Region.of(url.region());
+        }
+        try {
+            return new AwsRegionProviderChain(new SystemSettingsRegionProvider(), new AwsProfileRegionProvider())
+                    .getRegion();
+        } catch (SdkClientException e) {
+            return null;
+        }
+    }
+
+    private SSLSocketFactory tls() {
+        try {
+            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trust.init(trusted);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trust.getTrustManagers(), null);
+            return context.getSocketFactory();
+        } catch (GeneralSecurityException e) {
+            throw SdkClientException.create("cannot set up TLS: " + e.getMessage(), e);
+        }
+    }
+
+    private HttpURLConnection connect(URI target, SSLSocketFactory sockets) {
+        try {
+            HttpURLConnection connection = (HttpURLConnection) target.toURL().openConnection();
+            connection.setConnectTimeout(CONNECT_MILLIS);
+            connection.setReadTimeout(Math.toIntExact(limit.toMillis()));
+            if (connection instanceof HttpsURLConnection secure) {
+                secure.setSSLSocketFactory(sockets);
+            }
+            return connection;
+        } catch (IOException e) {
+            throw SdkClientException.create("cannot connect to " + target.getHost() + ": " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package dev.cairn.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import dev.cairn.config.BucketUrl;
+import dev.cairn.testing.tls.Authority;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.utils.Md5Utils;
+
+/**
+ * Goal: requests end, whatever the server does. Method: a server with TLS that misbehaves as a real one cannot be made
+ * to. {@code BucketBackupTest} has the real one.
+ */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class S3BucketTest {
+    private static final Duration PATIENT = Duration.ofMinutes(1);
+
+    @TempDir
+    Path directory;
+
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private HttpsServer server;
+
+    /** The SDK reads these before its variables, so it looks for no other credentials. */
+    @BeforeAll
+    static void useStaticKeys() {
+        System.setProperty("aws.disableEc2Metadata", "true");
+        System.setProperty("aws.accessKeyId", "id");
+        System.setProperty("aws.secretAccessKey", "secret");
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        Authority authority = new Authority();
+        authority.write(directory.resolve("ca.pem"));
+        server = HttpsServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(authority.context(authority.server("EC", "127.0.0.1"))));
+        server.setExecutor(threads);
+        server.start();
+    }
+
+    @AfterEach
+    void stop() {
+        threads.shutdownNow();
+        server.stop(0);
+    }
+
+    private S3Bucket bucket(Duration limit, HttpHandler handler) throws Exception {
+        server.createContext("/", handler);
+        return bucket("127.0.0.1", "&ca-file=" + directory.resolve("ca.pem"), limit);
+    }
+
+    private S3Bucket bucket(String host, String more, Duration limit) throws Exception {
+        BucketUrl url = BucketUrl.parse("s3://bucket?endpoint=https://" + host + ":" + server.getAddress().getPort() + more);
+        return new S3Bucket(url.bucket(), new Connections(url, limit)::newClient);
+    }
+
+    private static void answer(HttpExchange exchange, int status, String body) throws IOException {
+        exchange.getResponseHeaders().set("ETag", "tag");
+        exchange.sendResponseHeaders(status, body.isEmpty() ? -1 : body.length());
+        exchange.getResponseBody().write(body.getBytes(UTF_8));
+        exchange.close();
+    }
+
+    /** Answers a multipart upload, and leaves its parts to the handler. */
+    private HttpHandler multipart(HttpHandler parts) {
+        return exchange -> {
+            requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI().getQuery());
+            if (exchange.getRequestMethod().equals("PUT")) {
+                parts.handle(exchange);
+            } else {
+                exchange.getRequestBody().readAllBytes();
+                answer(exchange, 200, "<Result><UploadId>u</UploadId></Result>");
+            }
+        };
+    }
+
+    @Test
+    void shouldRepeatOnlyThePartThatFailed() throws Exception {
+        AtomicBoolean failed = new AtomicBoolean();
+        List<String> received = new CopyOnWriteArrayList<>();
+        S3Bucket bucket = bucket(PATIENT, multipart(exchange -> {
+            byte[] body = exchange.getRequestBody().readAllBytes();
+            boolean intact = Md5Utils.md5AsBase64(body).equals(exchange.getRequestHeaders().getFirst("Content-MD5"));
+            boolean plain = exchange.getRequestHeaders().keySet().stream()
+                    .noneMatch(name -> name.matches("(?i).*(checksum|trailer|encoding).*"));
+            received.add(body.length + " " + intact + " " + plain);
+            answer(exchange, body.length == 1 && !failed.getAndSet(true) ? 503 : 200, "");
+        }));
+
+        bucket.put("key", (5 << 20) + 1, out -> out.write(new byte[(5 << 20) + 1]));
+
+        assertThat(received).containsExactly("5242880 true true", "1 true true", "1 true true");
+        assertThat(requests).last().isEqualTo("POST uploadId=u");
+    }
+
+    @Test
+    void shouldGiveUpOnAServerThatStopsReading() throws Exception {
+        S3Bucket bucket = bucket(Duration.ofMillis(500), multipart(exchange -> {}));
+        // Its parts are larger than the buffers of both sockets.
+        Upload large = new Upload(bucket, "key", 200L << 30);
+
+        assertThatThrownBy(() -> large.write(new byte[Upload.partBytes(200L << 30) + 1]))
+                .hasMessageStartingWith("cannot upload s3://bucket/key");
+    }
+
+    @Test
+    void shouldAbortAnUploadAndTellWhatTheServerSaid() throws Exception {
+        S3Bucket bucket = bucket(PATIENT, multipart(exchange -> {
+            exchange.getRequestBody().readAllBytes();
+            answer(exchange, 403, "<Error><Code>AccessDenied</Code><Message>Not yours.</Message></Error>");
+        }));
+
+        assertThatThrownBy(() -> bucket.put("key", 6 << 20, out -> out.write(new byte[6 << 20])))
+                .hasMessage("cannot upload s3://bucket/key: 403 AccessDenied: Not yours.");
+        assertThat(requests).last().isEqualTo("DELETE uploadId=u");
+    }
+
+    @Test
+    void shouldStayWithinTheNumberOfPartsThatS3Allows() {
+        for (long bytes : List.of(1L, 5L << 30, 50_000L << 20, (50_000L << 20) + 1, 1L << 40)) {
+            assertThat((long) Upload.partBytes(bytes) * 10_000).isGreaterThanOrEqualTo(bytes);
+        }
+        assertThat(Upload.partBytes(48L << 30)).isEqualTo(5 << 20);
+    }
+
+    @Test
+    void shouldContinueADownloadAfterABrokenConnection() throws Exception {
+        byte[] content = new byte[500_000];
+        new Random(1).nextBytes(content);
+        AtomicBoolean dead = new AtomicBoolean();
+        S3Bucket bucket = bucket(PATIENT, exchange -> {
+            String range = exchange.getRequestHeaders().getFirst("Range");
+            int from = range == null ? 0 : Integer.parseInt(range.replaceAll("\\D", ""));
+            exchange.sendResponseHeaders(range == null ? 200 : 206, content.length - from);
+            exchange.getResponseBody().write(content, from, dead.get() ? 0 : Math.min(100_000, content.length - from));
+            exchange.getResponseBody().flush();
+            exchange.getResponseBody().close();
+        });
+
+        try (InputStream in = bucket.get("key")) {
+            assertThat(in.readAllBytes()).isEqualTo(content);
+        }
+        dead.set(true);
+        try (InputStream in = bucket.get("key")) {
+            assertThatThrownBy(in::readAllBytes).hasMessageContaining("failed after 0 of 500000 bytes");
+        }
+    }
+
+    @Test
+    void shouldTrustOnlyTheGivenAuthorityAndName() throws Exception {
+        bucket(PATIENT, exchange -> answer(exchange, 204, "")).delete("key");
+
+        assertThatThrownBy(() -> bucket("127.0.0.1", "", PATIENT).delete("key")).hasMessageContaining("PKIX");
+        assertThatThrownBy(() -> bucket("localhost", "&ca-file=" + directory.resolve("ca.pem"), PATIENT).delete("key"))
+                .hasMessageContaining("localhost");
+    }
+}

@@ -1,0 +1,22 @@
+package dev.cairn.telemetry.metrics;
+
+/** Metrics of the uploads of scheduled backups. They only exist if there is a bucket. Thread-safe. */
+public final class UploadMetrics {
+    public final Gauge ageSeconds;
+    public final Gauge windowSeconds;
+    public final Gauge revision;
+    public final Counter bytes;
+    public final Counter failures;
+    public final Gauge failing;
+
+    UploadMetrics(Registry registry, Counter failures, Gauge failing) {
+        ageSeconds = registry.gauge(
+                "cairn_backup_upload_age_seconds",
+                "Age of the newest state that the bucket can restore; 0 unless this member leads.");
+        windowSeconds = registry.gauge("cairn_backup_upload_window_seconds", "Configured time between two uploads.");
+        revision = registry.gauge("cairn_backup_upload_revision", "Newest revision that the bucket can restore.");
+        bytes = registry.counter("cairn_backup_upload_bytes_total", "Bytes of the objects that were uploaded.");
+        this.failures = failures;
+        this.failing = failing;
+    }
+}
