@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.telemetry.metrics.UploadMetrics;
 import org.jspecify.annotations.Nullable;
 import java.util.function.Supplier;
 import java.util.concurrent.CompletionStage;
@@ -147,6 +148,13 @@ final class Administration implements AutoCloseable {
                     .setLastRevision((long) backups.lastRevision.value())
                     .setArchiveRevision((long) backups.archiveRevision.value())
                     .setFailing(backups.fullFailing.value() + backups.archiveFailing.value() > 0);
+            UploadMetrics uploads = backups.scheduledUploads();
+            if (uploads != null) {
+                report.getBackupsBuilder()
+                        .setUploadAgeSeconds((long) uploads.ageSeconds.value())
+                        .setUploadWindowSeconds((long) uploads.windowSeconds.value())
+                        .setFailing(report.getBackups().getFailing() || uploads.failing.value() > 0);
+            }
         }
         return report.build();
     }
