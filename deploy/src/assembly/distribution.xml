@@ -94,6 +94,7 @@
       <unpackOptions>
         <includes>
           <include>META-INF/LICENSE*</include>
+          <include>META-INF/*-LICENSE</include>
           <include>META-INF/NOTICE*</include>
           <include>LICENSE*</include>
           <include>NOTICE*</include>

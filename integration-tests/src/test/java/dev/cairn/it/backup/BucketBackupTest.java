@@ -205,7 +205,7 @@ class BucketBackupTest {
             try {
                 revision = put(server, "key", "while it hangs");
                 server.await("a growing age", LIMIT, () -> metric(server, AGE) >= 4);
-                assertThat(metric(server, "cairn_backup_archive_revision")).isEqualTo(revision);
+                server.await("the archive", LIMIT, () -> metric(server, "cairn_backup_archive_revision") == revision);
                 // Far less than the time limit of a request to the bucket.
                 assertThat(server.terminate(Duration.ofSeconds(20))).isEqualTo(143);
             } finally {

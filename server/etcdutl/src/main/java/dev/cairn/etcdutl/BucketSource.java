@@ -40,7 +40,8 @@ final class BucketSource implements RestoredDirectory.Source {
             throws CommandException, ConfigException, IOException {
         if (!BucketUrl.isUrl(argument)) {
             if (keyFile != null) {
-                throw new CommandException("--backup-key-file requires s3://BUCKET/PATH", CommandException.BAD_ARGUMENTS);
+                throw new CommandException(
+                        "--backup-key-file requires s3://BUCKET/PATH", CommandException.BAD_ARGUMENTS);
             }
             return null;
         }
@@ -73,7 +74,9 @@ final class BucketSource implements RestoredDirectory.Source {
     @Override
     public TableSource open(Path scratch) throws IOException {
         plan = target == null ? null : BucketRestore.pointInTime(bucket, target, scratch, progress);
-        Path file = plan == null ? BucketRestore.snapshot(bucket, scratch) : plan.full().file();
+        Path file = plan == null
+                ? BucketRestore.snapshot(bucket, scratch)
+                : plan.full().file();
         try {
             base = DatabaseFile.open(file, skipHashCheck, progress);
         } catch (IOException e) {

@@ -31,7 +31,10 @@ final class Download extends InputStream {
     Download(S3Bucket bucket, String key) throws IOException {
         this.bucket = bucket;
         this.key = key;
-        this.response = bucket.call("download", key, s3 -> s3.getObject(request -> request.bucket(bucket.name()).key(key)));
+        this.response = bucket.call(
+                "download",
+                key,
+                s3 -> s3.getObject(request -> request.bucket(bucket.name()).key(key)));
         Long length = response.response().contentLength();
         if (length == null) {
             response.abort();
@@ -67,7 +70,9 @@ final class Download extends InputStream {
                 response.abort();
                 if (attempt == ATTEMPTS_MAX) {
                     throw new BrokenException(
-                            "download of " + bucket.url(key) + " failed after " + position + " of " + bytes + " bytes: " + e.getMessage(), e);
+                            "download of " + bucket.url(key) + " failed after " + position + " of " + bytes + " bytes: "
+                                    + e.getMessage(),
+                            e);
                 }
             }
         }
@@ -75,10 +80,11 @@ final class Download extends InputStream {
 
     /** The tag ensures that the rest belongs to the same upload. */
     private void resume() throws IOException {
-        response = bucket.call("download", key, s3 -> s3.getObject(request -> request.bucket(bucket.name())
-                .key(key)
-                .ifMatch(tag)
-                .range("bytes=" + position + "-")));
+        response = bucket.call(
+                "download",
+                key,
+                s3 -> s3.getObject(request ->
+                        request.bucket(bucket.name()).key(key).ifMatch(tag).range("bytes=" + position + "-")));
         if (!Long.valueOf(bytes - position).equals(response.response().contentLength())) {
             throw new IOException("the server ignores the range of a request");
         }

@@ -125,8 +125,9 @@ final class KeyFileEncryption implements Encryption {
         Key key = keys.stream()
                 .filter(each -> each.id().equals(id))
                 .findAny()
-                .orElseThrow(() -> new IOException("wrong key: " + name + " was encrypted with the key " + id + ", but "
-                        + file + " has " + String.join(", ", keys.stream().map(Key::id).toList())));
+                .orElseThrow(() -> new IOException(
+                        "wrong key: " + name + " was encrypted with the key " + id + ", but " + file + " has "
+                                + String.join(", ", keys.stream().map(Key::id).toList())));
         try {
             return new Explained(key.cipher().newDecryptingStream(from, name.getBytes(StandardCharsets.UTF_8)), name);
         } catch (GeneralSecurityException e) {

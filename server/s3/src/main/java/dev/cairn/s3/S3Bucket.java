@@ -72,7 +72,10 @@ final class S3Bucket implements Bucket {
 
     @Override
     public void delete(String key) throws IOException {
-        call("delete", key, s3 -> s3.deleteObject(request -> request.bucket(name).key(key)));
+        call(
+                "delete",
+                key,
+                s3 -> s3.deleteObject(request -> request.bucket(name).key(key)));
     }
 
     /** Makes a request. A failure names the action, the object and what the server said. */

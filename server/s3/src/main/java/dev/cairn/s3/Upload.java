@@ -71,14 +71,21 @@ final class Upload extends OutputStream {
         }
         if (id == null) {
             String md5 = md5();
-            bucket.call("upload", key, s3 -> s3.putObject(request -> request.bucket(bucket.name()).key(key).contentMD5(md5), body()));
+            bucket.call(
+                    "upload",
+                    key,
+                    s3 -> s3.putObject(
+                            request -> request.bucket(bucket.name()).key(key).contentMD5(md5), body()));
             return;
         }
         sendPart();
-        bucket.call("upload", key, s3 -> s3.completeMultipartUpload(request -> request.bucket(bucket.name())
-                .key(key)
-                .uploadId(id)
-                .multipartUpload(upload -> upload.parts(sent))));
+        bucket.call(
+                "upload",
+                key,
+                s3 -> s3.completeMultipartUpload(request -> request.bucket(bucket.name())
+                        .key(key)
+                        .uploadId(id)
+                        .multipartUpload(upload -> upload.parts(sent))));
     }
 
     /** Frees the parts that were sent, if the server can be reached. */
@@ -87,7 +94,11 @@ final class Upload extends OutputStream {
             return;
         }
         try {
-            bucket.call("abort the upload of", key, s3 -> s3.abortMultipartUpload(request -> request.bucket(bucket.name()).key(key).uploadId(id)));
+            bucket.call(
+                    "abort the upload of",
+                    key,
+                    s3 -> s3.abortMultipartUpload(
+                            request -> request.bucket(bucket.name()).key(key).uploadId(id)));
         } catch (IOException e) {
             cause.addSuppressed(e);
         }
@@ -95,11 +106,26 @@ final class Upload extends OutputStream {
 
     private void sendPart() throws IOException {
         if (id == null) {
-            id = bucket.call("upload", key, s3 -> s3.createMultipartUpload(request -> request.bucket(bucket.name()).key(key))).uploadId();
+            id = bucket.call(
+                            "upload",
+                            key,
+                            s3 -> s3.createMultipartUpload(
+                                    request -> request.bucket(bucket.name()).key(key)))
+                    .uploadId();
         }
         int number = sent.size() + 1;
         String md5 = md5();
-        String tag = bucket.call("upload", key, s3 -> s3.uploadPart(request -> request.bucket(bucket.name()).key(key).uploadId(id).partNumber(number).contentMD5(md5), body())).eTag();
+        String tag = bucket.call(
+                        "upload",
+                        key,
+                        s3 -> s3.uploadPart(
+                                request -> request.bucket(bucket.name())
+                                        .key(key)
+                                        .uploadId(id)
+                                        .partNumber(number)
+                                        .contentMD5(md5),
+                                body()))
+                .eTag();
         sent.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
         filled = 0;
     }

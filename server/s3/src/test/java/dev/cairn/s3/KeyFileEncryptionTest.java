@@ -77,8 +77,9 @@ class KeyFileEncryptionTest {
 
     @Test
     void shouldReadWhatTheFirstReleaseWrote() throws IOException {
-        byte[] stored = HexFormat.of().parseHex("434149524e454e31f5b5227b9984a45128efc1f92ceed82e1578852a4bd3ac5bcd2086bd6bc62b"
- + "1326eb655fceb66c8f3e7fd40c01ac32618c24dffceb911f230bf8460a08a2517d6196216ade7f");
+        byte[] stored = HexFormat.of()
+                .parseHex("434149524e454e31f5b5227b9984a45128efc1f92ceed82e1578852a4bd3ac5bcd2086bd6bc62b"
+                        + "1326eb655fceb66c8f3e7fd40c01ac32618c24dffceb911f230bf8460a08a2517d6196216ade7f");
         assertThat(decrypt(keys(KEY), stored)).asString(UTF_8).isEqualTo("backup");
     }
 
@@ -95,8 +96,11 @@ class KeyFileEncryptionTest {
             assertThatThrownBy(() -> decrypt(keys, Arrays.copyOf(stored, at)), "seed %d, cut at %d", seed, at)
                     .hasMessageContaining(NAME + " is damaged");
         }
-        assertThatThrownBy(() -> decrypt(keys, Arrays.copyOf(stored, stored.length + 1))).hasMessageContaining("is damaged");
-        assertThatThrownBy(() -> keys.decrypt(new ByteArrayInputStream(stored), "b.db").read()).hasMessageContaining("renamed");
+        assertThatThrownBy(() -> decrypt(keys, Arrays.copyOf(stored, stored.length + 1)))
+                .hasMessageContaining("is damaged");
+        assertThatThrownBy(() ->
+                        keys.decrypt(new ByteArrayInputStream(stored), "b.db").read())
+                .hasMessageContaining("renamed");
     }
 
     @Test

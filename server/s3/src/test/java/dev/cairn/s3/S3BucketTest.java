@@ -75,7 +75,8 @@ class S3BucketTest {
     }
 
     private S3Bucket bucket(String host, String more, Duration limit) throws Exception {
-        BucketUrl url = BucketUrl.parse("s3://bucket?endpoint=https://" + host + ":" + server.getAddress().getPort() + more);
+        BucketUrl url = BucketUrl.parse("s3://bucket?endpoint=https://" + host + ":"
+                + server.getAddress().getPort() + more);
         return new S3Bucket(url.bucket(), new Connections(url, limit)::newClient);
     }
 
@@ -89,7 +90,8 @@ class S3BucketTest {
     /** Answers a multipart upload, and leaves its parts to the handler. */
     private HttpHandler multipart(HttpHandler parts) {
         return exchange -> {
-            requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI().getQuery());
+            requests.add(
+                    exchange.getRequestMethod() + " " + exchange.getRequestURI().getQuery());
             if (exchange.getRequestMethod().equals("PUT")) {
                 parts.handle(exchange);
             } else {
@@ -105,7 +107,8 @@ class S3BucketTest {
         List<String> received = new CopyOnWriteArrayList<>();
         S3Bucket bucket = bucket(PATIENT, multipart(exchange -> {
             byte[] body = exchange.getRequestBody().readAllBytes();
-            boolean intact = Md5Utils.md5AsBase64(body).equals(exchange.getRequestHeaders().getFirst("Content-MD5"));
+            boolean intact = Md5Utils.md5AsBase64(body)
+                    .equals(exchange.getRequestHeaders().getFirst("Content-MD5"));
             boolean plain = exchange.getRequestHeaders().keySet().stream()
                     .noneMatch(name -> name.matches("(?i).*(checksum|trailer|encoding).*"));
             received.add(body.length + " " + intact + " " + plain);
@@ -176,7 +179,8 @@ class S3BucketTest {
         bucket(PATIENT, exchange -> answer(exchange, 204, "")).delete("key");
 
         assertThatThrownBy(() -> bucket("127.0.0.1", "", PATIENT).delete("key")).hasMessageContaining("PKIX");
-        assertThatThrownBy(() -> bucket("localhost", "&ca-file=" + directory.resolve("ca.pem"), PATIENT).delete("key"))
+        assertThatThrownBy(() -> bucket("localhost", "&ca-file=" + directory.resolve("ca.pem"), PATIENT)
+                        .delete("key"))
                 .hasMessageContaining("localhost");
     }
 }

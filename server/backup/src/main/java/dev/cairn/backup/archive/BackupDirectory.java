@@ -1,6 +1,5 @@
 package dev.cairn.backup.archive;
 
-import java.util.Optional;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -212,7 +212,9 @@ public final class BackupDirectory {
 
     /** The ID of the cluster whose directory has this name; empty for other names. */
     public static OptionalLong cluster(String name) {
-        return CLUSTER.matcher(name).matches() ? OptionalLong.of(Long.parseUnsignedLong(name, 16)) : OptionalLong.empty();
+        return CLUSTER.matcher(name).matches()
+                ? OptionalLong.of(Long.parseUnsignedLong(name, 16))
+                : OptionalLong.empty();
     }
 
     /** How the names of the segments begin that contain the revisions after this one. */

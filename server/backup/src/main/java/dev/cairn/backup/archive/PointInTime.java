@@ -1,20 +1,19 @@
 package dev.cairn.backup.archive;
 
-import java.util.stream.LongStream;
-import dev.cairn.mvcc.Revision;
-import java.nio.file.Path;
 import dev.cairn.backup.AddedPairs;
 import dev.cairn.backup.AddedPairs.Preference;
 import dev.cairn.backup.TableSource;
 import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.KeyValueFields;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.proto.leasepb.Lease;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -186,7 +186,8 @@ public final class PointInTime {
                 // A segment that starts after a gap is useless. For a target time, all that began before it are read: a
                 // member that was no longer the leader may have recorded that nothing was written.
                 boolean enough = target instanceof Target.AtTime at
-                        ? isThere(target) && Instant.ofEpochMilli(segment.created()).isAfter(at.time())
+                        ? isThere(target)
+                                && Instant.ofEpochMilli(segment.created()).isAfter(at.time())
                         : target instanceof Target.AtRevision && isThere(target);
                 if (segment.after() <= reached && !enough) {
                     fetcher.fetch(segment.file());
@@ -214,7 +215,9 @@ public final class PointInTime {
         private long highestNamed() {
             return LongStream.concat(
                             catalog.fulls().stream().mapToLong(Full::revision),
-                            catalog.segments().stream().filter(catalog::hasFullFor).mapToLong(Segment::after))
+                            catalog.segments().stream()
+                                    .filter(catalog::hasFullFor)
+                                    .mapToLong(Segment::after))
                     .max()
                     .orElseThrow();
         }
@@ -397,7 +400,8 @@ public final class PointInTime {
                 try (SegmentReader reader = SegmentReader.open(previous)) {
                     for (Group group = reader.next(); group != null; group = reader.next()) {
                         for (RevisionTail.Row row : group.rows()) {
-                            if (row.revision().main() == rest.main() && row.revision().sub() < rest.sub()) {
+                            if (row.revision().main() == rest.main()
+                                    && row.revision().sub() < rest.sub()) {
                                 copy(row);
                                 copied++;
                             }
@@ -411,7 +415,9 @@ public final class PointInTime {
         }
 
         private void copy(RevisionTail.Row row) throws IOException {
-            out.pair(EtcdRevision.encode(row.revision(), row.tombstone()), row.keyValue().toByteArray());
+            out.pair(
+                    EtcdRevision.encode(row.revision(), row.tombstone()),
+                    row.keyValue().toByteArray());
         }
     }
 }

@@ -1,6 +1,5 @@
 package dev.cairn.backup.directory;
 
-import java.io.Closeable;
 import dev.cairn.backup.DatabaseWriter;
 import dev.cairn.backup.SnapshotRestore;
 import dev.cairn.backup.TableSource;
@@ -19,6 +18,7 @@ import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
 import dev.cairn.wal.WalOptions;
 import dev.cairn.wal.WalWriter;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;

@@ -71,8 +71,8 @@ public final class BucketRestore {
         try {
             return PointInTime.find(directory.path(), usable, fetcher, target, progress);
         } catch (ArchiveException e) {
-            throw new ArchiveException(
-                    String.valueOf(e.getMessage()).replace(scratch.toString(), bucket.url().toString()));
+            throw new ArchiveException(String.valueOf(e.getMessage())
+                    .replace(scratch.toString(), bucket.url().toString()));
         }
     }
 
@@ -96,8 +96,8 @@ public final class BucketRestore {
 
     /** A restored or recovered cluster has a new ID. Only the operator knows which one has the data that is wanted. */
     private static ArchiveException several(BackupBucket bucket, List<Long> clusters, Path scratch) throws IOException {
-        StringBuilder text =
-                new StringBuilder(bucket.url() + " has backups of " + clusters.size() + " clusters; specify one of them:");
+        StringBuilder text = new StringBuilder(
+                bucket.url() + " has backups of " + clusters.size() + " clusters; specify one of them:");
         for (long cluster : clusters) {
             BackupBucket.Listing listing = bucket.list(BackupDirectory.of(scratch, cluster), 0);
             Catalog all = listing.usable().and(listing.other());

@@ -41,8 +41,9 @@ final class BucketRetention {
     static Set<Path> files(Catalog catalog, Collection<Full> fulls) {
         Set<Path> files = new HashSet<>();
         Set<OptionalLong> lines = new HashSet<>();
-        for (Full full :
-                fulls.stream().sorted(Comparator.comparing(Full::revision).thenComparing(Full::time)).toList()) {
+        for (Full full : fulls.stream()
+                .sorted(Comparator.comparing(Full::revision).thenComparing(Full::time))
+                .toList()) {
             files.add(full.file());
             // What continues the oldest backup of a line includes what continues the others.
             if (lines.add(full.line())) {

@@ -1,15 +1,13 @@
 package dev.cairn.backup.schedule;
 
-import java.util.function.Function;
-import java.util.Objects;
-import dev.cairn.files.FileFailures;
-import dev.cairn.member.api.StartException;
-import dev.cairn.config.ServerConfig;
-import dev.cairn.config.UploadSettings;
-import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
+import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.config.UploadSettings;
+import dev.cairn.files.FileFailures;
+import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
@@ -19,11 +17,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,7 +105,17 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         UploadSettings upload = settings.upload();
         this.uploads = upload == null
                 ? null
-                : new ScheduledUploads(settings, upload, Objects.requireNonNull(bucket, "bucket"), directory, member, this.leading, newThread, clock, nanos, metrics);
+                : new ScheduledUploads(
+                        settings,
+                        upload,
+                        Objects.requireNonNull(bucket, "bucket"),
+                        directory,
+                        member,
+                        this.leading,
+                        newThread,
+                        clock,
+                        nanos,
+                        metrics);
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.cairn.backup.schedule;
 
-import java.util.function.Supplier;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -151,7 +151,9 @@ final class Uploads {
         Set<Path> wanted = BucketRetention.files(local.and(stored), wanted(local, stored));
         Segment newest = null;
         for (Segment segment : local.segments()) {
-            if (wanted.contains(segment.file()) && !segment.file().equals(open) && (leads || segment.member() == member)) {
+            if (wanted.contains(segment.file())
+                    && !segment.file().equals(open)
+                    && (leads || segment.member() == member)) {
                 upload(listing, segment.file(), rate);
                 newest = newest == null || segment.created() >= newest.created() ? segment : newest;
             }
@@ -166,7 +168,9 @@ final class Uploads {
     }
 
     private static long firstRevision(Catalog local) {
-        return local.segments().isEmpty() ? NO_SEGMENTS : local.segments().get(0).after();
+        return local.segments().isEmpty()
+                ? NO_SEGMENTS
+                : local.segments().get(0).after();
     }
 
     /**
@@ -241,6 +245,7 @@ final class Uploads {
     }
 
     private void note(Instant time, long revision) {
-        restorable.updateAndGet(known -> known == null || time.isAfter(known.time()) ? new State(time, revision) : known);
+        restorable.updateAndGet(
+                known -> known == null || time.isAfter(known.time()) ? new State(time, revision) : known);
     }
 }

@@ -95,7 +95,8 @@ final class BackupFixture {
     }
 
     RevisionArchive archive(long member, MvccStore of, BooleanSupplier leads) {
-        return new RevisionArchive(of, directory, CLUSTER, member, leads, random::nextLong, clock, () -> nanos, metrics);
+        return new RevisionArchive(
+                of, directory, CLUSTER, member, leads, random::nextLong, clock, () -> nanos, metrics);
     }
 
     FullBackup.Result full(OptionalLong line) throws IOException {

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -59,13 +60,17 @@ final class MemoryBucket implements Bucket {
         if (!objects.containsKey(key)) {
             throw new NoSuchFileException(key);
         }
-        return new ByteArrayInputStream(objects.get(key));
+        return new ByteArrayInputStream(content(key));
     }
 
     @Override
     public void delete(String key) throws IOException {
         request("delete " + key);
         objects.remove(key);
+    }
+
+    byte[] content(String key) {
+        return Objects.requireNonNull(objects.get(key), key);
     }
 
     List<String> keys(String suffix) {

@@ -1,20 +1,19 @@
 package dev.cairn.backup.schedule;
 
-import dev.cairn.backup.archive.SegmentWriter;
-import dev.cairn.backup.archive.SegmentHeader;
-import dev.cairn.backup.archive.Group;
-import dev.cairn.mvcc.snapshot.RevisionTail;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.backup.archive.Group;
 import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.archive.SegmentHeader;
+import dev.cairn.backup.archive.SegmentWriter;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.io.IOException;
@@ -22,7 +21,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -102,7 +103,7 @@ class RevisionArchiveTest {
         // The archive checks its role at the start of a round, and again before each piece.
         BooleanSupplier rollingBeforeTheFirstPiece = () -> {
             if (checks.incrementAndGet() == 2) {
-                self.get().rollSegment();
+                Objects.requireNonNull(self.get()).rollSegment();
             }
             return true;
         };
@@ -128,7 +129,7 @@ class RevisionArchiveTest {
         fixture.put("small", 0);
         fixture.putLarge(3, 10);
         List<RevisionTail.Row> rows;
-        try (RevisionTail tail = fixture.store.tail(1)) {
+        try (RevisionTail tail = Objects.requireNonNull(fixture.store.tail(1))) {
             rows = tail.next(1 << 20).rows();
         }
         Path first = segment(1, new Group(0, 2, rows.subList(0, 3), List.of()));

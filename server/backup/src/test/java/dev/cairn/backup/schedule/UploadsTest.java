@@ -106,11 +106,15 @@ class UploadsTest {
                         name -> new ScheduledBackupsTest.Direct(),
                         fixture.clock,
                         fixture::nanos,
-                        metrics.get(id)));
+                        backups(id)));
     }
 
     private UploadMetrics uploads(long id) {
-        return Objects.requireNonNull(metrics.get(id).scheduledUploads());
+        return Objects.requireNonNull(backups(id).scheduledUploads());
+    }
+
+    private BackupMetrics backups(long id) {
+        return Objects.requireNonNull(metrics.get(id));
     }
 
     private void idle(Duration time) {
@@ -164,7 +168,9 @@ class UploadsTest {
             write(Duration.ofMinutes(2));
 
             long window = UPLOAD_INTERVAL.plus(STEP.multipliedBy(2)).toSeconds();
-            assertThat(uploads(leader).ageSeconds.value()).as("seed %d", fixture.seed).isBetween(1.0, (double) window);
+            assertThat(uploads(leader).ageSeconds.value())
+                    .as("seed %d", fixture.seed)
+                    .isBetween(1.0, (double) window);
             assertThat(latest())
                     .as("seed %d", fixture.seed)
                     .isGreaterThanOrEqualTo((long) uploads(leader).revision.value())
@@ -198,13 +204,15 @@ class UploadsTest {
 
     @Test
     void shouldUploadEachFileOnceAndKeepOnlyWhatTheNewestBackupsNeed() throws IOException {
-        List<String> foreign = List.of("etcd/00000000000000c1/notes.txt", "etcd/00000000000000c1/archive/a.log", "x.db2");
+        List<String> foreign =
+                List.of("etcd/00000000000000c1/notes.txt", "etcd/00000000000000c1/archive/a.log", "x.db2");
         foreign.forEach(name -> bucket.objects.put(name, new byte[1]));
         start(1, "all");
         start(2, "all");
         write(Duration.ofMinutes(23));
 
-        assertThat(bucket.requests.stream().filter(request -> request.startsWith("put"))).doesNotHaveDuplicates();
+        assertThat(bucket.requests.stream().filter(request -> request.startsWith("put")))
+                .doesNotHaveDuplicates();
         assertThat(bucket.objects).containsKeys(foreign.toArray(String[]::new));
         assertThat(bucket.keys(".db")).hasSize(2);
         // Eight minutes since the older one.
@@ -216,7 +224,9 @@ class UploadsTest {
 
         bucket.requests.clear();
         latest();
-        assertThat(bucket.requests).filteredOn(request -> request.startsWith("get")).hasSizeLessThan(11);
+        assertThat(bucket.requests)
+                .filteredOn(request -> request.startsWith("get"))
+                .hasSizeLessThan(11);
     }
 
     @Test
@@ -232,7 +242,7 @@ class UploadsTest {
         assertThat(uploads(1).ageSeconds.value()).isBetween(20 * 60.0, 21 * 60.0);
         // Each of the two threads tries once a minute.
         assertThat(uploads(1).failures.value()).isBetween(20L, 55L);
-        assertThat(metrics.get(1L).taken.value()).isEqualTo(6);
+        assertThat(backups(1).taken.value()).isEqualTo(6);
 
         bucket.failing = request -> false;
         idle(Duration.ofMinutes(2));
@@ -259,11 +269,11 @@ class UploadsTest {
         start(1, "all");
         write(Duration.ofMinutes(2));
         String early = bucket.keys(".log").get(1);
-        byte[] whole = bucket.objects.get(early);
+        byte[] whole = bucket.content(early);
         bucket.objects.put(early, Arrays.copyOf(whole, whole.length / 2));
         idle(Duration.ofMinutes(1));
 
-        assertThat(bucket.objects.get(early)).isEqualTo(whole);
+        assertThat(bucket.content(early)).isEqualTo(whole);
     }
 
     @Test
@@ -276,7 +286,8 @@ class UploadsTest {
         idle(Duration.ofMinutes(20));
 
         assertThatThrownBy(this::latest)
-                .hasMessageContainingAll("ends at revision 1, but other backups reach at least revision 4", "--to-revision");
+                .hasMessageContainingAll(
+                        "ends at revision 1, but other backups reach at least revision 4", "--to-revision");
         assertThat(restore(new Target.AtRevision(last))).isEqualTo(last);
     }
 
@@ -295,7 +306,8 @@ class UploadsTest {
                         "has backups of 2 clusters",
                         "s3://bucket/etcd/00000000000000c1  from 2026-11-22T03:00:10Z",
                         "s3://bucket/etcd/00000000000000c2  from");
-        assertThat(find(BucketUrl.parse("s3://bucket/etcd/00000000000000c1/"), new Target.Latest()).revision())
+        assertThat(find(BucketUrl.parse("s3://bucket/etcd/00000000000000c1/"), new Target.Latest())
+                        .revision())
                 .isEqualTo(fixture.store.currentRevision());
     }
 
@@ -306,9 +318,9 @@ class UploadsTest {
         List<String> segments = bucket.keys(".log");
         String last = segments.get(segments.size() - 1);
 
-        bucket.objects.get(last)[130] ^= 1;
+        bucket.content(last)[130] ^= 1;
         assertThatThrownBy(this::latest).hasMessageContainingAll("s3://bucket/" + last, "checksum mismatch");
-        bucket.objects.get(last)[130] ^= 1;
+        bucket.content(last)[130] ^= 1;
 
         bucket.objects.remove(segments.get(2));
         assertThatThrownBy(this::latest).hasMessageContaining("but other backups reach at least revision");
