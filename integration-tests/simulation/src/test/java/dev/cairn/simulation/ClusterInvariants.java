@@ -1,5 +1,8 @@
 package dev.cairn.simulation;
 
+import dev.cairn.member.membership.Cluster;
+import java.util.HashSet;
+import java.util.Set;
 import dev.cairn.raft.message.Entry;
 import java.util.List;
 import java.util.TreeMap;
@@ -36,6 +39,7 @@ final class ClusterInvariants {
     private final TreeMap<Long, Committed> committed = new TreeMap<>();
     private final TreeMap<Long, Long> digests = new TreeMap<>();
     private final TreeMap<Long, Long> ends = new TreeMap<>();
+    private final Set<Long> removed = new HashSet<>();
     private final LongSupplier now;
 
     ClusterInvariants(LongSupplier now) {
@@ -95,6 +99,16 @@ final class ClusterInvariants {
             throw new AssertionError(
                     "state machine safety: " + Long.toHexString(member) + " differs at index " + index);
         }
+    }
+
+    /** Called when a member has applied an entry, with the members after it. */
+    void sees(Cluster.View view) {
+        removed.addAll(view.removed());
+    }
+
+    /** Whether any member has applied the removal of this one. */
+    boolean isRemoved(long member) {
+        return removed.contains(member);
     }
 
     /** Called when a member has applied the end of a lease. */

@@ -120,7 +120,7 @@ final class Faults {
                 }
             }
             case 2 -> {
-                if (options.cutsPower() && member.isRunning()) {
+                if (options.cutsPower() && member.isUp()) {
                     member.disk().cutAfter(random.nextInt(12));
                     later(() -> startAgain(member));
                 }
@@ -178,9 +178,9 @@ final class Faults {
     }
 
     private void startAgain(SimMember member) {
-        if (!stopped && !member.isRunning() && !member.isRemoved()) {
+        if (!stopped && !member.isUp() && !member.isRemoved()) {
             member.start();
-            if (!stopped && !member.isRunning()) {
+            if (!stopped && !member.isUp()) {
                 later(() -> startAgain(member));
             }
         }

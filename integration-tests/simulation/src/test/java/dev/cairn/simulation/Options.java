@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import java.util.ArrayList;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
@@ -47,9 +48,9 @@ record Options(
 
     private static final int FEW_FAULTS = 5;
 
-    /** The configuration of the members. */
-    ServerConfig config() {
-        List<String> flags = List.of(
+    /** The configuration of a member with these further flags. */
+    ServerConfig config(List<String> more) {
+        List<String> flags = new ArrayList<>(List.of(
                 "--name=simulated",
                 "--data-dir=nowhere",
                 "--heartbeat-interval=100",
@@ -61,7 +62,8 @@ record Options(
                 "--max-wals=2",
                 "--max-learners=2",
                 "--quota-backend-bytes=" + extraLoad.quotaBytes(),
-                "--watch-progress-notify-interval=5s");
+                "--watch-progress-notify-interval=5s"));
+        flags.addAll(more);
         Outcome outcome = CommandLine.read(flags, Map.of());
         if (outcome instanceof Outcome.Start start) {
             return start.config();
@@ -120,6 +122,32 @@ record Options(
                 false,
                 false,
                 ExtraLoad.NONE);
+    }
+
+    /** A cluster whose members lose their data. Only repairs change its membership. */
+    static Options forLosses(SplittableRandom random, Losses losses) {
+        return new Options(
+                losses.voters(),
+                2 + random.nextInt(2),
+                2 + random.nextInt(4),
+                1_000_000L * (200 + random.nextInt(400)),
+                20 + random.nextInt(100),
+                true,
+                random.nextBoolean(),
+                random.nextInt(4) != 0,
+                random.nextBoolean(),
+                false,
+                random.nextBoolean(),
+                false,
+                random.nextBoolean(),
+                random.nextBoolean(),
+                1_000_000L * (1 + random.nextInt(20)),
+                0,
+                random.nextInt(4) != 0,
+                random.nextInt(4) == 0,
+                random.nextBoolean(),
+                random.nextBoolean(),
+                new ExtraLoad(false, ExtraLoad.NO_QUOTA, random.nextInt(4) == 0, false, false));
     }
 
     private static <T> T unlessFlooded(ExtraLoad extraLoad, T usual, T flooded) {

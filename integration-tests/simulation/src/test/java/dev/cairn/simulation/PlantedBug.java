@@ -1,5 +1,8 @@
 package dev.cairn.simulation;
 
+import dev.cairn.member.repair.RepairStorage;
+import dev.cairn.member.repair.ReplaceAnswer;
+import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
@@ -61,5 +64,35 @@ class PlantedBug {
     /** Whether a leader ends leases without confirming that it is still the leader. */
     boolean endsLeasesUnconfirmed() {
         return false;
+    }
+
+    /** The directory IDs that a member receives instead of the given ones. */
+    String onIntroduction(String ids) {
+        return ids;
+    }
+
+    /** Whether this failure only ends the process, so that the run goes on to worse effects of the bug. */
+    boolean tolerates(Throwable failure) {
+        return false;
+    }
+
+    /** Whether a member acts on directory IDs before their sync has ended. */
+    boolean trustsIdsUnsynced() {
+        return false;
+    }
+
+    /** Whether a directory gets a new ID at each start. */
+    boolean losesDirectoryId() {
+        return false;
+    }
+
+    /** The files that a repair uses instead of the given ones. */
+    RepairStorage onRepairFiles(RepairStorage files) {
+        return files;
+    }
+
+    /** The answer that a member under repair receives instead of the given one. */
+    ReplaceAnswer onAnswer(ReplaceRequest request, ReplaceAnswer answer) {
+        return answer;
     }
 }

@@ -1,5 +1,14 @@
 package dev.cairn.simulation;
 
+import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.member.repair.RepairStorage;
+import dev.cairn.member.repair.ReplaceAnswer;
+import dev.cairn.member.repair.ReplaceRequest;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.raft.message.EntryType;
+import java.io.IOException;
+import dev.cairn.raft.message.ConfChangeFormat;
+import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
@@ -140,6 +149,75 @@ enum PlantedBugs {
         boolean endsLeasesUnconfirmed() {
             return true;
         }
+    }),
+
+    /** An emptied or restored member votes, as in etcd: all directories look alike. */
+    LOST_MEMBER_VOTES(22, "leader completeness", PlantedBugs::withoutDirectoryIds),
+
+    /** A restored member applies the log a second time, as in etcd. */
+    RESTORED_MEMBER_APPLIES(9, "state machine safety", PlantedBugs::withoutDirectoryIds),
+
+    /** A member acts on the messages of a peer before it remembers the peer's directory. */
+    DIRECTORY_IDS_NOT_SYNCED(1, "its disk does not know", () -> new PlantedBug() {
+        @Override
+        boolean trustsIdsUnsynced() {
+            return true;
+        }
+    }),
+
+    /** A directory does not keep its ID. */
+    DIRECTORY_ID_NOT_PERSISTED(1, "has lost nothing", () -> new PlantedBug() {
+        @Override
+        boolean losesDirectoryId() {
+            return true;
+        }
+    }),
+
+    /** A repair that is told to wait sets the files aside, and joins under the old ID. */
+    REPAIR_WITHOUT_REMOVAL(6, "sets its files aside while it is a member", () -> new PlantedBug() {
+        @Override
+        ReplaceAnswer onAnswer(ReplaceRequest request, ReplaceAnswer answer) {
+            MemberIdentity old = request.identity();
+            return answer.kind() == ReplaceAnswer.Kind.WAIT && old.memberId() != 0
+                    ? new ReplaceAnswer(ReplaceAnswer.Kind.JOIN, "", old, List.of())
+                    : answer;
+        }
+    }),
+
+    /** A repair leaves the damaged files in place. */
+    REPAIR_KEEPS_FILES(1, "not whole", () -> new PlantedBug() {
+        @Override
+        RepairStorage onRepairFiles(RepairStorage files) {
+            return new SimRepair.ForwardingStorage(files) {
+                @Override
+                public void setAside() {}
+            };
+        }
+    }),
+
+    /** A repair forgets its new ID after it has set the files aside, and starts under the old one. */
+    REPAIR_FORGETS_NEW_ID(1, "not whole", () -> new PlantedBug() {
+        @Override
+        RepairStorage onRepairFiles(RepairStorage files) {
+            return new SimRepair.ForwardingStorage(files) {
+                @Override
+                public void save(RepairRecord record) throws IOException {
+                    super.save(record.step() == RepairRecord.Step.JOINING ? RepairRecord.NONE : record);
+                }
+            };
+        }
+    }),
+
+    /** The learner of a repair is never promoted. */
+    REPAIR_NOT_PROMOTED(1, "not whole", () -> new PlantedBug() {
+        @Override
+        List<Message> onSend(long from, Message message) {
+            boolean promotes = message.type() == MessageType.PROP
+                    && message.entries().stream()
+                            .anyMatch(entry -> entry.type() == EntryType.CONF_CHANGE
+                                    && ConfChangeFormat.decode(entry.data()).type() == ConfChangeType.ADD_NODE);
+            return promotes ? List.of() : List.of(message);
+        }
     });
 
     private final long knownSeed;
@@ -165,9 +243,24 @@ enum PlantedBugs {
         return failure.contains(check);
     }
 
-    /** Whether the bug is searched for with {@link Options#storm}: it depends on elections rather than on time. */
-    boolean inStorms() {
-        return this != LEASE_ENDED_BY_DEPOSED_LEADER;
+    /** Bugs of Raft depend on elections rather than on time. The bugs after the one of leases need losses. */
+    Simulation.Scenario scenario() {
+        int order = compareTo(LEASE_ENDED_BY_DEPOSED_LEADER);
+        return order < 0 ? Simulation.Scenario.STORM : order == 0 ? Simulation.Scenario.ANY : Simulation.Scenario.LOSSES;
+    }
+
+    private static PlantedBug withoutDirectoryIds() {
+        return new PlantedBug() {
+            @Override
+            String onIntroduction(String ids) {
+                return ids.substring(0, ids.indexOf('=')) + "=1";
+            }
+
+            @Override
+            boolean tolerates(Throwable failure) {
+                return String.valueOf(failure.getMessage()).contains("is out of range");
+            }
+        };
     }
 
     PlantedBug bug() {

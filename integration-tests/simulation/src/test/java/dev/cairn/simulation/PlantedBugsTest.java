@@ -29,10 +29,10 @@ class PlantedBugsTest {
         long last = Seed.isGiven() ? first : first + SEEDS_MAX;
         String other = "none";
         for (long seed = first; seed <= last; seed++) {
-            String failure = run(seed, planted.bug(), planted.inStorms());
+            String failure = run(seed, planted.bug(), planted.scenario());
             if (failure != null && planted.isFoundBy(failure)) {
                 System.out.println(planted + ": seed " + seed + ", " + failure);
-                assertThat(run(seed, PlantedBug.NONE, planted.inStorms()))
+                assertThat(run(seed, PlantedBug.NONE, planted.scenario()))
                         .as("seed %s without the bug", seed)
                         .isNull();
                 return;
@@ -44,9 +44,9 @@ class PlantedBugsTest {
     }
 
     /** @return the failure, in one line; null if the run succeeded */
-    private static @Nullable String run(long seed, PlantedBug bug, boolean storm) {
+    private static @Nullable String run(long seed, PlantedBug bug, Simulation.Scenario scenario) {
         try {
-            new Simulation(seed, bug, storm).run(1);
+            new Simulation(seed, bug, scenario).run(1);
             return null;
         } catch (AssertionError | RuntimeException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();

@@ -1,5 +1,19 @@
 package dev.cairn.simulation;
 
+import dev.cairn.backup.directory.RestoredCluster;
+import dev.cairn.member.corruption.Damage;
+import dev.cairn.member.identity.DirectoryGuard;
+import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.identity.RefusedDirectoryException;
+import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.member.repair.ReplaceAnswer;
+import dev.cairn.member.repair.ReplaceRequest;
+import dev.cairn.mvcc.DamagedStoreException;
+import java.nio.file.Files;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.backup.OutgoingSnapshots;
@@ -76,55 +90,123 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** A machine that runs a member: its disk and its clock, which survive restarts, and its current process. */
+/**
+ * A machine that runs a member: its disk and its clock, which survive restarts, and its current process. In a run with
+ * {@link Losses}, the disk may be replaced, a repair may run instead of the member and give it another ID, and a process
+ * that ends by itself is started again.
+ */
 final class SimMember implements SimNetwork.Host {
     private static final long REMOVED_MILLIS = 500;
     private static final long INSTALL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(400);
+    private static final long RESTART_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(700);
+    private static final long DIAL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(600);
 
+    /**
+     * What all machines of a run share.
+     *
+     * @param losses null in a run without them
+     * @param machineAt finds a machine by its peer URL
+     * @param calm whether the faults have ended
+     */
+    record World(
+            SimScheduler scheduler,
+            SimNetwork network,
+            ClusterInvariants invariants,
+            PlantedBug bug,
+            Metrics metrics,
+            List<Member> founders,
+            @Nullable Losses losses,
+            Function<String, SimMember> machineAt,
+            BooleanSupplier calm) {}
+
+    private final World world;
     private final SimScheduler scheduler;
     private final SimNetwork network;
     private final ClusterInvariants invariants;
     private final PlantedBug bug;
-    private final MemberIdentity identity;
-    private final List<Member> founders;
-    private final PowerCutDisk disk;
-    private final SimStorage storage;
+    private final Member first;
+    private final LongSupplier syncNanos;
+    private final SplittableRandom diskRandom;
     private final VirtualClock clock;
     private final ServerConfig config;
-    private final Metrics metrics;
+    private MemberIdentity identity;
+
+    /** Whether a start on an empty disk founds the cluster. */
+    private boolean founds;
+
+    private PowerCutDisk disk;
+    private SimStorage storage;
     private @Nullable Process process;
+    private @Nullable SimRepair repairing;
+
+    /** The directory IDs that are durable on the disk. */
+    private String remembered = "";
+
+    /** Whether the disk was emptied or restored, and no member has served from it since. */
+    private boolean forgot;
+
+    /** While an operator works on the disk, its syncs take no time. */
+    private boolean offline;
+
     private boolean everRan;
     private boolean removed;
     private int lives;
     private int quotaRefusals;
 
+    /** @param first the member that the machine is set up for */
     SimMember(
-            SimScheduler scheduler,
-            SimNetwork network,
-            ClusterInvariants invariants,
-            PlantedBug bug,
-            MemberIdentity identity,
-            List<Member> founders,
-            PowerCutDisk disk,
-            VirtualClock clock,
+            World world,
+            long clusterId,
+            Member first,
             ServerConfig config,
-            Metrics metrics) {
-        this.scheduler = scheduler;
-        this.network = network;
-        this.invariants = invariants;
-        this.bug = bug;
-        this.identity = identity;
-        this.founders = founders;
-        this.disk = disk;
-        storage = new SimStorage(disk);
-        this.clock = clock;
+            VirtualClock clock,
+            SplittableRandom diskRandom,
+            LongSupplier syncNanos) {
+        this.world = world;
+        scheduler = world.scheduler();
+        network = world.network();
+        invariants = world.invariants();
+        bug = world.bug();
+        this.first = first;
         this.config = config;
-        this.metrics = metrics;
-        network.join(identity.memberId(), this);
+        this.clock = clock;
+        this.diskRandom = diskRandom;
+        this.syncNanos = () -> offline ? 0 : syncNanos.getAsLong();
+        identity = new MemberIdentity(clusterId, first.id());
+        founds = world.founders().contains(first);
+        disk = new PowerCutDisk(scheduler::now, diskRandom, this.syncNanos);
+        storage = new SimStorage(disk);
+        network.join(first.id(), this);
     }
 
-    long id() {
+    @Override
+    public long id() {
         return identity.memberId();
+    }
+
+    @Override
+    public long address() {
+        return first.id();
+    }
+
+    String url() {
+        return first.peerUrls().get(0);
+    }
+
+    /** The peer URLs of the other members according to the flags. */
+    List<String> configuredPeers() {
+        return world.founders().stream()
+                .filter(founder -> !founder.equals(first))
+                .flatMap(founder -> founder.peerUrls().stream())
+                .toList();
+    }
+
+    ServerConfig config() {
+        return config;
+    }
+
+    boolean isReplica() {
+        return config.replica();
     }
 
     VirtualClock clock() {
@@ -148,6 +230,37 @@ final class SimMember implements SimNetwork.Host {
         return process;
     }
 
+    /** Whether the machine runs a member or a repair. */
+    boolean isUp() {
+        return process != null || repairing != null;
+    }
+
+    boolean runs(SimRepair repair) {
+        return repairing == repair;
+    }
+
+    /** Whether clients can use the member. Without losses they may do so early, which is the harder test. */
+    boolean serves() {
+        return process != null
+                && (world.losses() == null || process.core.published().isDone());
+    }
+
+    /** Whether the member serves as a voter, or as a learner if it is a replica. */
+    boolean isWhole() {
+        Member self = process == null ? null : process.cluster.view().member(id());
+        return self != null && serves() && self.learner() == isReplica();
+    }
+
+    /** Whether the disk has the directory ID of this member. */
+    boolean remembers(long member) {
+        return ("," + remembered).contains("," + Long.toHexString(member) + "=");
+    }
+
+    /** Whether the files are those with which the member has taken part in the cluster. */
+    boolean hasVotedWithItsFiles() {
+        return !forgot;
+    }
+
     /** Starts the machine. */
     void start() {
         try {
@@ -155,35 +268,180 @@ final class SimMember implements SimNetwork.Host {
                 disk.restart();
             }
             everRan = true;
-            if (lives > 0 && scheduler.random().nextInt(6) == 0) {
+            boolean spared = world.losses() != null && world.calm().getAsBoolean();
+            if (lives > 0 && !spared && scheduler.random().nextInt(6) == 0) {
                 // Another power failure occurs while the member recovers.
                 disk.cutAfter(scheduler.random().nextInt(20));
             }
             lives++;
-            process = new Process(storage.open(config, identity, founders, bug));
-            if (bug.disksLie()) {
-                disk.lie();
+            if (world.losses() == null) {
+                run(storage.open(config, identity, founders(), bug));
+            } else {
+                startOrRepair();
             }
-            scheduler.note("start " + this + " applied " + process.apply.appliedIndex());
-        } catch (PowerCut e) {
-            scheduler.note("power cut while " + this + " starts");
-            process = null;
         } catch (IOException | StartException | RuntimeException e) {
-            if (!disk.isCut()) {
-                throw new AssertionError(this + " cannot start", e);
+            failed(e);
+        }
+    }
+
+    private List<Member> founders() {
+        return founds ? world.founders() : List.of();
+    }
+
+    /** Decides like the server's start with {@code --auto-repair}. */
+    private void startOrRepair() throws IOException, StartException {
+        SimRepair repair = newRepair();
+        RepairRecord record = storage.repairFiles().load();
+        if (repair.repair().isAsking()) {
+            scheduler.note(this + " resumes its repair at " + record.step());
+            repairing = repair;
+            repair.start();
+        } else if (record.step() == RepairRecord.Step.JOINING) {
+            remembered = "";
+            run(storage.rejoin(config, record, bug));
+        } else {
+            run(storage.open(config, identity, founders(), bug));
+        }
+    }
+
+    private SimRepair newRepair() throws IOException {
+        return new SimRepair(this, world, storage.repairFiles(), world.metrics().repair);
+    }
+
+    private void run(RecoveredState state) throws IOException {
+        identity = state.identity();
+        network.join(id(), this);
+        process = new Process(state);
+        if (bug.disksLie()) {
+            disk.lie();
+        }
+        scheduler.note("start " + this + " applied " + process.apply.appliedIndex());
+    }
+
+    /** A start, a loop or a repair has thrown. */
+    void failed(Throwable failure) {
+        if (disk.isCut() || bug.tolerates(failure)) {
+            scheduler.note(this + " ends: " + failure);
+            end(0);
+        } else if (world.losses() == null) {
+            throw new AssertionError(this + " failed", failure);
+        } else if (failure instanceof RefusedDirectoryException) {
+            if (!forgot) {
+                throw new AssertionError("identity: " + this + " is refused, but has lost nothing");
             }
-            scheduler.note("power cut while " + this + " starts: " + e);
-            process = null;
+            report("refused");
+        } else {
+            report(Damage.in(failure).orElseThrow(() -> new AssertionError(this + " failed", failure)));
+        }
+    }
+
+    /** Ends the process, and records that the next one has to ask for a repair. */
+    private void report(String reason) {
+        scheduler.note(this + " ends: " + reason);
+        try {
+            if (!Objects.requireNonNull(world.losses()).late() || world.calm().getAsBoolean()) {
+                newRepair()
+                        .repair()
+                        .report(reason, process == null ? List.of() : process.cluster.view().members());
+            }
+        } catch (PowerCut | IOException e) {
+            failed(e);
+            return;
+        }
+        end(disk.freeAt() - scheduler.now());
+    }
+
+    /** With losses, the machine is started again, after this time at the earliest. */
+    private void end(long pauseNanos) {
+        process = null;
+        repairing = null;
+        if (world.losses() != null) {
+            int life = lives;
+            scheduler.after(pauseNanos + scheduler.random().nextLong(RESTART_NANOS_MAX), "restart", () -> {
+                if (lives == life) {
+                    start();
+                }
+            });
         }
     }
 
     /** Stops the machine abruptly. */
     void crash() {
+        repairing = null;
         if (process != null) {
             scheduler.note("crash " + this);
             process = null;
             network.refuse(id());
         }
+    }
+
+    void crashFor(long nanos) {
+        crash();
+        end(nanos);
+    }
+
+    // Losses. Each returns false if the machine is not in a state for it.
+
+    /** The member then founds the cluster again if it can and no peer answers, or joins under its current ID. */
+    boolean empty() {
+        replaceDisk(world.founders().contains(first) && scheduler.random().nextBoolean());
+        return true;
+    }
+
+    /** Restores a snapshot of this member with the flags that have founded the cluster. */
+    boolean restore(@Nullable Process source) {
+        if (source == null || source == process || !world.founders().contains(first)) {
+            return false;
+        }
+        replaceDisk(true);
+        offline(() -> storage.restore(source.store, new RestoredCluster(identity, world.founders())));
+        return true;
+    }
+
+    boolean damageLog() {
+        if (!serves()) {
+            return false;
+        }
+        crashFor(0);
+        disk.restart();
+        offline(storage::damageLog);
+        return true;
+    }
+
+    /** @param lasting whether later starts find the damage as well */
+    boolean damageStore(boolean lasting) {
+        if (!serves()) {
+            return false;
+        }
+        if (lasting) {
+            storage.damageStores();
+        }
+        failed(new DamagedStoreException("found by a read"));
+        return true;
+    }
+
+    private void replaceDisk(boolean withFirstId) {
+        crashFor(0);
+        disk = new PowerCutDisk(scheduler::now, diskRandom, syncNanos);
+        storage = new SimStorage(disk);
+        remembered = "";
+        forgot = true;
+        founds = withFirstId;
+        identity = new MemberIdentity(identity.clusterId(), withFirstId ? first.id() : id());
+    }
+
+    private interface DiskWork {
+        void run() throws IOException, StartException;
+    }
+
+    private void offline(DiskWork work) {
+        offline = true;
+        try {
+            work.run();
+        } catch (IOException | StartException e) {
+            throw new AssertionError("cannot work on the disk of " + this, e);
+        }
+        offline = false;
     }
 
     /** The member learns from its peers that it was removed, and stops permanently. */
@@ -198,6 +456,16 @@ final class SimMember implements SimNetwork.Host {
             scheduler.note("pause " + this + " for " + nanos / 1_000_000 + " ms");
             process.pause(scheduler.now() + nanos);
         }
+    }
+
+    @Override
+    public @Nullable String introduction() {
+        return process == null || process.guard == null ? null : process.guard.introduction();
+    }
+
+    @Override
+    public boolean admits(Message message, @Nullable String introduction) {
+        return introduction == null || process != null && message.to() == id() && process.admits(message.from(), introduction);
     }
 
     @Override
@@ -246,7 +514,7 @@ final class SimMember implements SimNetwork.Host {
 
     @Override
     public String toString() {
-        return "m" + Long.toHexString(id()).substring(0, 4);
+        return "m" + Long.toHexString(address()).substring(0, 4);
     }
 
     /**
@@ -267,6 +535,7 @@ final class SimMember implements SimNetwork.Host {
         final ApplyLoop apply;
 
         private final MemberCore core;
+        private final @Nullable DirectoryGuard guard;
         private final IncomingSnapshots incoming;
         private final SplittableRandom chance = scheduler.random().split();
 
@@ -290,7 +559,7 @@ final class SimMember implements SimNetwork.Host {
         private long pausedUntil;
         private long writingSince;
 
-        Process(RecoveredState boot) {
+        Process(RecoveredState boot) throws IOException {
             store = boot.store();
             incoming = storage.incoming(boot);
             core = new MemberCore(
@@ -298,7 +567,7 @@ final class SimMember implements SimNetwork.Host {
                     boot,
                     TokenProviders.none(),
                     new PasswordHasher(new SimSecureRandom(chance.split()), config.bcryptCost()),
-                    new MemberMeter(metrics, id(), config),
+                    new MemberMeter(world.metrics(), id(), config),
                     this);
             cluster = core.replication().cluster();
             status = core.replication().status();
@@ -314,6 +583,7 @@ final class SimMember implements SimNetwork.Host {
             commitSeen = apply.appliedIndex();
             digest = invariants.digestAt(commitSeen);
             record(boot.raftStorage());
+            guard = world.losses() == null ? null : guard(boot);
             raftSlot.start(List.of(observed(core.raftLoop())));
             logSlot.start(List.of(this::log));
             applySlot.start(List.of(apply));
@@ -323,8 +593,86 @@ final class SimMember implements SimNetwork.Host {
             if (bug.endsLeasesUnconfirmed()) {
                 duties.add(this::endLeasesUnconfirmed);
             }
+            if (guard != null) {
+                duties.add(guard);
+                core.published().thenRun(guard::published).thenRun(() -> forgot = false);
+                dial();
+            }
             houseSlot.start(duties);
             core.publish();
+        }
+
+        // Directory IDs.
+
+        private DirectoryGuard guard(RecoveredState boot) throws IOException {
+            if (bug.losesDirectoryId()) {
+                Files.deleteIfExists(boot.walDirectory().resolve(DirectoryIdFile.NAME));
+            }
+            DirectoryIdFile file = new DirectoryIdFile(boot.walDirectory(), identity, chance::nextLong);
+            DirectoryGuard created =
+                    new DirectoryGuard(config, file, cluster::view, inbox, this::wakeHouse, this::afterSync);
+            // The start waits for its syncs.
+            pause(disk.freeAt());
+            remember(created.introduction(), () -> {});
+            return created;
+        }
+
+        private void afterSync(Runnable task) {
+            if (bug.trustsIdsUnsynced()) {
+                task.run();
+            }
+            remember(Objects.requireNonNull(guard).introduction(), task);
+        }
+
+        private void remember(String ids, Runnable then) {
+            scheduler.at(disk.freeAt(), "remembered", () -> {
+                if (isAlive()) {
+                    remembered = ids;
+                    then.run();
+                }
+            });
+        }
+
+        private boolean admits(long sender, String introduction) {
+            return !cluster.view().removed().contains(sender)
+                    && Objects.requireNonNull(guard).admits(bug.onIntroduction(introduction));
+        }
+
+        /** Stands for the requests that open streams, and for the probes. */
+        private void dial() {
+            scheduler.at(awakeAt() + scheduler.random().nextLong(DIAL_NANOS_MAX), "dial", () -> {
+                for (Member member : cluster.view().members()) {
+                    SimMember other = world.machineAt().apply(member.peerUrls().get(0));
+                    Process peer = other.process;
+                    boolean answers = peer != null && peer != this && peer.isAwake();
+                    if (answers && isAlive() && isAwake() && network.connects(address(), other.address())) {
+                        meet(Objects.requireNonNull(peer));
+                    }
+                }
+                if (isAlive()) {
+                    dial();
+                }
+            });
+        }
+
+        private void meet(Process peer) {
+            if (peer.cluster.view().removed().contains(id())) {
+                removed();
+            } else {
+                peer.admits(id(), Objects.requireNonNull(guard).introduction());
+                admits(peer.member().id(), Objects.requireNonNull(peer.guard).introduction());
+            }
+        }
+
+        /** A response shows that Raft has taken a message of the member that it goes to. */
+        private void checkRemembered(Message message) {
+            if (guard != null && message.type().name().endsWith("_RESP") && message.type() != MessageType.READ_INDEX_RESP && !remembers(message.to())) {
+                throw new AssertionError("identity: " + SimMember.this + " answers a member that its disk does not know");
+            }
+        }
+
+        void serve(ReplaceRequest request, Consumer<ReplaceAnswer> reply) {
+            core.replacements().serve(request, member -> true, reply);
         }
 
         // The environment of the core.
@@ -407,6 +755,13 @@ final class SimMember implements SimNetwork.Host {
 
         @Override
         public void removed() {
+            if (guard != null) {
+                if (core.published().isDone()) {
+                    throw new AssertionError("repair: " + SimMember.this + " was removed while it serves");
+                }
+                execute(() -> report("removed"));
+                return;
+            }
             scheduler.note(SimMember.this + " was removed");
             removed = true;
             // The process ends itself after a delay, since the change has to be acknowledged first.
@@ -454,7 +809,25 @@ final class SimMember implements SimNetwork.Host {
                 observeLeases();
                 invariants.commits(id(), status.term(), index, term);
                 invariants.applies(id(), index, digest);
+                if (guard != null) {
+                    invariants.sees(cluster.view());
+                    checkLearners();
+                }
             };
+        }
+
+        /** One voter is repaired at a time, and the replica never votes. */
+        private void checkLearners() {
+            int repairs = 0;
+            for (Member member : cluster.view().members()) {
+                boolean replica = world.machineAt().apply(member.peerUrls().get(0)).isReplica();
+                if (replica && !member.learner()) {
+                    throw new AssertionError("repair: the replica has become a voter");
+                }
+                if (!replica && member.learner() && ++repairs > 1) {
+                    throw new AssertionError("repair: two voters are repaired at once");
+                }
+            }
         }
 
         private final class Connections implements Peers {
@@ -466,6 +839,7 @@ final class SimMember implements SimNetwork.Host {
 
             @Override
             public void send(List<Message> messages) {
+                messages.forEach(Process.this::checkRemembered);
                 List<Message> others = new ArrayList<>(messages);
                 others.removeIf(message -> {
                     boolean snapshot = message.type() == MessageType.SNAP;
@@ -626,15 +1000,7 @@ final class SimMember implements SimNetwork.Host {
         }
 
         private SimSlot slot(String name) {
-            return new SimSlot(scheduler, clock, SimMember.this + name, this::isAlive, this::failed);
-        }
-
-        private void failed(Throwable failure) {
-            if (!disk.isCut()) {
-                throw new AssertionError(SimMember.this + " failed", failure);
-            }
-            scheduler.note("power cut at " + SimMember.this);
-            process = null;
+            return new SimSlot(scheduler, clock, SimMember.this + name, this::isAlive, SimMember.this::failed);
         }
 
         /** When the process can run again: now, unless it is paused. */

@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import org.jspecify.annotations.Nullable;
 import dev.cairn.peers.MalformedMessageException;
 import dev.cairn.peers.MessageFormat;
 import dev.cairn.peers.SnapshotSource;
@@ -26,8 +27,21 @@ final class SimNetwork {
 
     /** The machine that receives a member's messages. */
     interface Host {
+        /** The ID of its first member. Links belong to the machine, also when a repair has given it another ID. */
+        long address();
+
+        /** The ID of its current member. */
+        long id();
+
         /** Whether the member is running. */
         boolean isRunning();
+
+        /** The directory IDs that the member presents; null if it has none. */
+        @Nullable
+        String introduction();
+
+        /** Whether the member takes this message from a sender that presents these directory IDs. */
+        boolean admits(Message message, @Nullable String introduction);
 
         /** @return false if the member is not running */
         boolean receive(Message message);
@@ -76,7 +90,7 @@ final class SimNetwork {
 
     /** Cuts the link in this direction. */
     void cut(long from, long to) {
-        partitions.cut(from, to);
+        partitions.cut(address(from), address(to));
     }
 
     void healAll() {
@@ -89,7 +103,7 @@ final class SimNetwork {
      */
     void refuse(long member) {
         hosts.forEach((other, host) -> later(() -> {
-            if (other != member && partitions.connects(other, member)) {
+            if (other != member && connects(other, member)) {
                 host.gone(member);
             }
         }));
@@ -100,13 +114,23 @@ final class SimNetwork {
     }
 
     boolean isCut(long from, long to) {
-        return partitions.isCut(from, to);
+        return partitions.isCut(address(from), address(to));
     }
 
     /** Whether the link works in both directions. */
+    boolean connects(long one, long other) {
+        return partitions.connects(address(one), address(other));
+    }
+
+    private long address(long member) {
+        Host host = hosts.get(member);
+        return host == null ? member : host.address();
+    }
+
+    /** Whether the member runs, and the link to it works in both directions. */
     boolean isConnected(long from, long to) {
         Host host = hosts.get(to);
-        return host != null && host.isRunning() && partitions.connects(from, to);
+        return host != null && host.isRunning() && host.id() == to && connects(from, to);
     }
 
     /** Transmits the messages of a member. */
@@ -118,11 +142,23 @@ final class SimNetwork {
         }
     }
 
+    /** Transmits a request or a response that is no message of Raft, unless it is lost. */
+    void call(long from, long to, Runnable arrival) {
+        if (!chance(faults.lossPerMille())) {
+            scheduler.after(delay(), "call", () -> {
+                if (!isCut(from, to)) {
+                    arrival.run();
+                }
+            });
+        }
+    }
+
     /** Transmits a snapshot. It is delivered completely or not at all, and the sender is notified of the result. */
     void sendSnapshot(long from, SnapshotSource source) {
         Message message = source.message();
         listener.accept(message);
         byte[] encoded = encode(message);
+        String introduction = introduction(from);
         byte[] database;
         try (InputStream stream = source.open()) {
             database = stream.readAllBytes();
@@ -137,6 +173,7 @@ final class SimNetwork {
             boolean delivered = !loses
                     && !isCut(from, to)
                     && receiver != null
+                    && receiver.admits(message, introduction)
                     && receiver.receiveSnapshot(decode(encoded), database);
             source.release(delivered);
             if (delivered) {
@@ -175,24 +212,31 @@ final class SimNetwork {
             return;
         }
         byte[] bytes = encode(message);
+        String introduction = introduction(from);
         // Forwarded proposals are never duplicated, since a duplicate would be a second proposal, for etcd's members
         // too. In reality this does not happen: connections do not duplicate messages, and no member sends a proposal
         // twice.
         boolean mayRepeat = message.type() != MessageType.PROP;
         int copies = mayRepeat && chance(faults.repeatPerMille()) ? 2 : 1;
         for (int i = 0; i < copies; i++) {
-            long delay = LATENCY_MIN + scheduler.random().nextLong(LATENCY_RANGE);
-            if (chance(faults.slowPerMille())) {
-                delay += scheduler.random().nextLong(faults.slowNanosMax());
-            }
-            scheduler.after(delay, "deliver", () -> deliver(from, to, bytes));
+            scheduler.after(delay(), "deliver", () -> deliver(from, to, bytes, introduction));
         }
     }
 
-    private void deliver(long from, long to, byte[] bytes) {
+    private long delay() {
+        long delay = LATENCY_MIN + scheduler.random().nextLong(LATENCY_RANGE);
+        return chance(faults.slowPerMille()) ? delay + scheduler.random().nextLong(faults.slowNanosMax()) : delay;
+    }
+
+    private @Nullable String introduction(long member) {
+        Host host = hosts.get(member);
+        return host == null ? null : host.introduction();
+    }
+
+    private void deliver(long from, long to, byte[] bytes, @Nullable String introduction) {
         Message message = decode(bytes);
         Host host = hosts.get(to);
-        if (isCut(from, to) || host == null) {
+        if (isCut(from, to) || host == null || !host.admits(message, introduction)) {
             lose(from, message);
             return;
         }

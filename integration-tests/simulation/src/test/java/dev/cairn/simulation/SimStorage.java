@@ -1,5 +1,15 @@
 package dev.cairn.simulation;
 
+import dev.cairn.backup.DatabaseExport;
+import dev.cairn.backup.DatabaseFile;
+import dev.cairn.backup.WorkProgress;
+import dev.cairn.backup.directory.RestoredCluster;
+import dev.cairn.backup.directory.RestoredDirectory;
+import dev.cairn.member.repair.RepairFiles;
+import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.mvcc.DamagedStoreException;
+import java.util.Optional;
+import java.util.stream.Stream;
 import dev.cairn.backup.install.IncomingSnapshots;
 import dev.cairn.backup.recovery.Recovery;
 import dev.cairn.config.ServerConfig;
@@ -42,9 +52,15 @@ final class SimStorage {
     /** Small, so that new segments are started often. */
     private static final long SEGMENT_BYTES = 64 << 10;
 
+    /** Within the metadata at the start of a segment, where damage cannot be taken for a torn write. */
+    private static final int DAMAGED_OFFSET = 40;
+
     private final PowerCutDisk disk;
     private final Recovery.Paths paths;
     private final List<MemoryBackend.Disk> contents = new ArrayList<>();
+
+    /** The stores with a lower number are damaged. */
+    private int soundFrom;
 
     SimStorage(PowerCutDisk disk) {
         this.disk = disk;
@@ -55,13 +71,65 @@ final class SimStorage {
         return disk.fileSystem().getPath("/");
     }
 
+    RepairFiles repairFiles() {
+        return new RepairFiles(root(), paths.wal());
+    }
+
+    boolean hasLog() throws IOException {
+        return WalDirectory.exists(paths.wal());
+    }
+
+    /** Joins under the ID that a repair has obtained, as the server's start does. */
+    RecoveredState rejoin(ServerConfig config, RepairRecord record, PlantedBug bug) throws IOException, StartException {
+        if (!hasLog()) {
+            repairFiles().deleteNewStore(Files.createDirectories(paths.lmdb()));
+        }
+        RecoveredState state = open(config, record.identity(), List.of(), bug);
+        repairFiles().save(record.at(RepairRecord.Step.NONE));
+        return state;
+    }
+
+    /** Takes a snapshot of the store and restores it to this empty disk, with the code of {@code etcdutl}. */
+    void restore(MvccStore store, RestoredCluster cluster) throws IOException, StartException {
+        Path snapshot = root().resolve("snapshot.db");
+        DatabaseExport.writeSnapshot(store, snapshot, (bytes, all) -> {});
+        Path target = root().resolve("restored");
+        RestoredDirectory restored = RestoredDirectory.at(target, Optional.of(target.resolve("member/wal")));
+        try (DatabaseFile content = DatabaseFile.open(snapshot, false, WorkProgress.UNSEEN)) {
+            restored.write(content, cluster, 0, WorkProgress.UNSEEN);
+        }
+        Files.move(restored.snap(), paths.snap());
+        Files.move(restored.wal(), paths.wal());
+        Files.createDirectories(paths.lmdb());
+        Directories.sync(root());
+    }
+
+    /** Changes a byte in each segment, so also in one that a start reads. */
+    void damageLog() throws IOException {
+        try (Stream<Path> files = Files.list(paths.wal())) {
+            for (Path file : files.filter(each -> each.toString().endsWith(".wal")).toList()) {
+                try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+                    ByteBuffer one = ByteBuffer.allocate(1);
+                    channel.read(one, DAMAGED_OFFSET);
+                    channel.write(ByteBuffer.wrap(new byte[] {(byte) (one.get(0) + 1)}), DAMAGED_OFFSET);
+                    channel.force(true);
+                }
+            }
+        }
+    }
+
+    /** No store that exists now can be opened again. */
+    void damageStores() {
+        soundFrom = contents.size();
+    }
+
     /** Founds, joins or restarts, depending on the contents of the disk. */
     RecoveredState open(ServerConfig config, MemberIdentity identity, List<Member> founders, PlantedBug bug)
             throws IOException, StartException {
         // No helper for segments, since it would be another thread; the log works without one.
         WalOptions log = WalOptions.of(task -> {}, WalListener.NONE).withSegmentBytes(SEGMENT_BYTES);
         Recovery recovery = new Recovery(config, paths, store(paths.lmdb()), this::store, log, SnapListener.NONE);
-        if (WalDirectory.exists(paths.wal())) {
+        if (hasLog()) {
             return plant(bug, recovery.restart());
         }
         Files.createDirectories(paths.snap());
@@ -104,6 +172,9 @@ final class SimStorage {
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
                 ByteBuffer number = ByteBuffer.allocate(Integer.BYTES);
                 channel.read(number);
+                if (number.getInt(0) < soundFrom) {
+                    throw new DamagedStoreException("a simulated checksum does not match");
+                }
                 return contents.get(number.getInt(0));
             }
         } catch (IOException e) {

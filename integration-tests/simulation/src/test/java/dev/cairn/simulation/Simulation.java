@@ -1,5 +1,7 @@
 package dev.cairn.simulation;
 
+import dev.cairn.member.membership.MemberFormat;
+import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.accounting.UsageReport;
 import dev.cairn.member.api.Completion;
@@ -39,13 +41,17 @@ final class Simulation {
     private static final long HEAL_NANOS = 6 * SECOND;
     private static final int ANSWER_SECONDS_MAX = 10;
     private static final long LEASES_NANOS = 20 * SECOND;
+
+    /** Includes the pauses between the repairs of one member. */
+    private static final int REPAIRS_SECONDS_MAX = 300;
+
+    private static final int HOPELESS_SECONDS = 20;
     private static final String TOKEN = "simulation";
 
     private final long seed;
     private final SimScheduler scheduler;
     private final SplittableRandom random;
     private final Options options;
-    private final ServerConfig config;
     /** The metrics are never read. The members share them to save time. */
     private final Metrics metrics = new Metrics();
 
@@ -60,34 +66,55 @@ final class Simulation {
     private final List<SimWatcher> watchers = new ArrayList<>();
     private Faults faults;
     private final Reconfigurations operator;
-    private final PlantedBug bug;
+    private final SimMember.World world;
+    private final @Nullable DiskFaults diskFaults;
     private final long clusterId;
     private final Administrator administrator;
     private int compactions;
     /** No more requests are sent. */
     private boolean quiet;
 
-    /** A cluster of any kind; every third one has constant elections. */
-    Simulation(long seed) {
-        this(seed, PlantedBug.NONE, seed % 3 == 0);
+    /** No faults occur. */
+    private boolean calm;
+
+    /** Too many members are damaged for the cluster to go on. */
+    private boolean quorumLost;
+
+    /** The kind of a run. */
+    enum Scenario {
+        ANY,
+        /** Elections occur all the time. */
+        STORM,
+        /** Members lose their data, and repair themselves. */
+        LOSSES
     }
 
-    /** @param storm whether elections occur all the time */
-    Simulation(long seed, PlantedBug bug, boolean storm) {
+    /** A cluster without losses; every third one has constant elections. */
+    Simulation(long seed) {
+        this(seed, PlantedBug.NONE, seed % 3 == 0 ? Scenario.STORM : Scenario.ANY);
+    }
+
+    Simulation(long seed, PlantedBug bug, Scenario scenario) {
         this.seed = seed;
-        this.bug = bug;
         scheduler = new SimScheduler(seed, () -> {});
         random = scheduler.random();
-        options = storm ? Options.storm(random) : Options.draw(random, ExtraLoad.draw(seed));
-        config = options.config();
+        Losses losses = scenario == Scenario.LOSSES ? Losses.draw(random) : null;
+        if (losses != null) {
+            options = Options.forLosses(random, losses);
+        } else {
+            options = scenario == Scenario.STORM ? Options.storm(random) : Options.draw(random, ExtraLoad.draw(seed));
+        }
         network = new SimNetwork(scheduler, bug);
         List<Member> founders = new ArrayList<>();
         for (int i = 1; i <= options.members(); i++) {
-            founders.add(member(i));
+            founders.add(member("m" + i, false));
         }
         founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
         clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
-        founders.forEach(founder -> machine(founder, founders));
+        world = new SimMember.World(
+                scheduler, network, invariants, bug, metrics, founders, losses, this::machineAt, () -> calm);
+        diskFaults = losses == null ? null : new DiskFaults(this, scheduler, losses);
+        founders.forEach(this::newMember);
         for (int i = 0; i < options.clients(); i++) {
             clients.add(new SimClient(i, this, scheduler, history, lateReads));
         }
@@ -99,29 +126,40 @@ final class Simulation {
         operator = new Reconfigurations(this, scheduler, options.eager() ? SECOND / 4 : 3 * SECOND / 2);
     }
 
-    private static Member member(int number) {
-        List<String> urls = List.of("http://m" + number + ":2380");
-        return new Member(MemberIdentity.memberId(urls, TOKEN), urls, false, "m" + number, List.of());
+    private static Member member(String name, boolean learner) {
+        List<String> urls = List.of("http://" + name + ":2380");
+        return new Member(MemberIdentity.memberId(urls, TOKEN), urls, learner, learner ? "" : name, List.of());
     }
 
-    private SimMember machine(Member member, List<Member> founders) {
+    /** Creates a machine for a member that founds the cluster or joins it. */
+    SimMember newMember(Member member) {
         SplittableRandom own = random.split();
         double rate = 1 + (options.drift() == 0 ? 0 : (random.nextDouble() * 2 - 1) * options.drift());
-        PowerCutDisk disk = new PowerCutDisk(scheduler::now, own, () -> syncNanos(member.id()));
         VirtualClock clock = new VirtualClock(scheduler::now, rate, random.nextLong(1000 * SECOND));
-        SimMember machine = new SimMember(
-                scheduler,
-                network,
-                invariants,
-                bug,
-                new MemberIdentity(clusterId, member.id()),
-                founders,
-                disk,
-                clock,
-                config,
-                metrics);
+        List<String> flags = world.losses() == null
+                ? List.of()
+                : List.of(
+                        "--auto-repair",
+                        "--name=" + (member.learner() ? "replica" : member.name()),
+                        "--replica=" + member.learner());
+        SimMember machine =
+                new SimMember(world, clusterId, member, options.config(flags), clock, own, () -> syncNanos(member.id()));
         members.put(member.id(), machine);
         return machine;
+    }
+
+    private SimMember machineAt(String url) {
+        return members.values().stream()
+                .filter(machine -> machine.url().equals(url))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private @Nullable SimMember machineOf(long member) {
+        return members.values().stream()
+                .filter(machine -> machine.id() == member)
+                .findFirst()
+                .orElse(null);
     }
 
     private long syncNanos(long member) {
@@ -140,17 +178,18 @@ final class Simulation {
         return options;
     }
 
-    String trace() {
-        return scheduler.trace();
+    /** Adds to a failure of this run what has happened, and how to repeat it. */
+    AssertionError explain(Throwable failure, Class<?> test) {
+        return new AssertionError(
+                this + " failed: " + failure.getMessage() + "\nthe end of what happened:\n" + scheduler.trace()
+                        + "\nrun again: ./mvnw test -pl integration-tests/simulation -am"
+                        + " -Dsurefire.failIfNoSpecifiedTests=false -Dtest=" + test.getSimpleName() + " -Dcairn.seed="
+                        + seed,
+                failure);
     }
 
     List<SimMember> members() {
         return List.copyOf(members.values());
-    }
-
-    /** Creates a machine for a member that joins. */
-    SimMember newMember(Member member) {
-        return machine(member, List.of());
     }
 
     boolean hasMachine(long member) {
@@ -159,17 +198,17 @@ final class Simulation {
 
     /** Slows down each sync of a disk, or stops doing so. */
     void slowDisk(SimMember member, boolean slow) {
-        slowDisks.put(member.id(), slow);
+        slowDisks.put(member.address(), slow);
     }
 
     /** Stops a disk until this time. */
     void stopDisk(SimMember member, long until) {
-        stoppedDisks.put(member.id(), until);
+        stoppedDisks.put(member.address(), until);
     }
 
     SimMember.@Nullable Process anyProcess() {
         List<SimMember> running =
-                members.values().stream().filter(SimMember::isRunning).toList();
+                members.values().stream().filter(SimMember::serves).toList();
         return running.isEmpty()
                 ? null
                 : running.get(random.nextInt(running.size())).process();
@@ -217,6 +256,8 @@ final class Simulation {
      * @param usersChecked how often authentication was enabled
      * @param refusals the number of rejected requests of the user without permissions
      * @param alarms the number of alarms cleared by the administrator
+     * @param inflicted how members have lost their data
+     * @param replaced the number of machines whose member has another ID at the end
      */
     record Outcome(
             long events,
@@ -234,6 +275,9 @@ final class Simulation {
             int refusals,
             int alarms,
             int quotaRefusals,
+            List<DiskFaults.Kind> inflicted,
+            long replaced,
+            boolean quorumLost,
             long digest) {}
 
     /** @throws AssertionError if any check fails */
@@ -243,9 +287,13 @@ final class Simulation {
 
     Outcome run(int rounds) {
         members.values().forEach(SimMember::start);
+        Losses losses = world.losses();
+        if (losses != null && losses.replica()) {
+            addReplica();
+        }
         clients.forEach(SimClient::start);
         watchers.forEach(SimWatcher::start);
-        faults.start();
+        startFaults();
         administrator.start(options.extraLoad());
         if (options.reconfigures()) {
             operator.start();
@@ -255,12 +303,41 @@ final class Simulation {
         }
         scheduler.runUntil(scheduler.now() + FAULTS_NANOS);
         comeToRest();
-        for (int round = 1; round < rounds; round++) {
+        for (int round = 1; round < rounds && !quorumLost; round++) {
             resume();
             scheduler.runUntil(scheduler.now() + LATER_FAULTS_NANOS);
             comeToRest();
         }
         return outcome();
+    }
+
+    /** Adds a learner that serves clients and is never promoted. */
+    private void addReplica() {
+        Member replica = member("replica", true);
+        SimMember machine = newMember(replica);
+        for (int i = 0; i < ELECTIONS_SECONDS_MAX; i++) {
+            scheduler.runUntil(scheduler.now() + SECOND);
+            SimMember.Process leader = anyLeader();
+            if (leader != null && leader.cluster.view().member(replica.id()) != null) {
+                machine.start();
+                return;
+            } else if (leader != null) {
+                leader.control.change(
+                        ConfChangeType.ADD_LEARNER_NODE,
+                        replica.id(),
+                        MemberFormat.encode(replica),
+                        Conversions.unheard());
+            }
+        }
+        throw new AssertionError("liveness: the replica was not added");
+    }
+
+    private void startFaults() {
+        calm = false;
+        faults.start();
+        if (diskFaults != null) {
+            diskFaults.start();
+        }
     }
 
     private void resume() {
@@ -269,7 +346,7 @@ final class Simulation {
         clients.forEach(SimClient::start);
         watchers.forEach(watcher -> watcher.steady(false));
         faults = new Faults(this, scheduler, network);
-        faults.start();
+        startFaults();
         if (options.compacts()) {
             compact();
         }
@@ -283,6 +360,13 @@ final class Simulation {
     /** Ends all faults and then all requests, and checks that everything that was begun comes to its end. */
     private void comeToRest() {
         heal();
+        if (diskFaults != null && !awaitWhole(diskFaults)) {
+            quorumLost = true;
+            clients.forEach(SimClient::stop);
+            scheduler.runUntil(scheduler.now() + HEAL_NANOS);
+            checkHistory();
+            return;
+        }
         // Without pre-vote, candidates that cannot win disrupt the elections of those that can, for some time.
         for (int i = 0; i < ELECTIONS_SECONDS_MAX && anyLeader() == null; i++) {
             scheduler.runUntil(scheduler.now() + SECOND);
@@ -300,6 +384,21 @@ final class Simulation {
         clients.forEach(SimClient::checkAnswered);
         checkAgreement();
         checkHistory();
+    }
+
+    /** Waits for all repairs. Returns false if they wait for a quorum that is lost. */
+    private boolean awaitWhole(DiskFaults disks) {
+        for (int seconds = 0; !disks.isWhole(); seconds++) {
+            if (seconds >= HOPELESS_SECONDS && disks.isBeyondQuorum()) {
+                return false;
+            }
+            if (seconds == REPAIRS_SECONDS_MAX) {
+                throw new AssertionError("liveness: not whole after all faults have ended: "
+                        + members().stream().filter(member -> !member.isWhole()).toList());
+            }
+            scheduler.runUntil(scheduler.now() + SECOND);
+        }
+        return true;
     }
 
     private Outcome outcome() {
@@ -323,6 +422,9 @@ final class Simulation {
                 administrator.refusals(),
                 administrator.lifted(),
                 members.values().stream().mapToInt(SimMember::quotaRefusals).sum(),
+                diskFaults == null ? List.of() : diskFaults.happened(),
+                members.values().stream().filter(machine -> machine.id() != machine.address()).count(),
+                quorumLost,
                 scheduler.digest());
     }
 
@@ -347,7 +449,11 @@ final class Simulation {
     private void heal() {
         scheduler.note("heal");
         watchers.forEach(watcher -> watcher.steady(true));
+        calm = true;
         faults.stop();
+        if (diskFaults != null) {
+            diskFaults.stop();
+        }
         operator.stop();
         administrator.stop();
         network.healAll();
@@ -383,11 +489,15 @@ final class Simulation {
             // restarted.
             member.crash();
         }
-        for (int attempt = 0; !member.isRunning() && !member.isRemoved(); attempt++) {
+        for (int attempt = 0; !member.isUp() && !member.isRemoved(); attempt++) {
             if (attempt > 100) {
                 throw new AssertionError(member + " does not start");
             }
             member.start();
+            if (world.losses() != null) {
+                // If it has ended at once, it has recorded a repair, which must become durable before the next start.
+                break;
+            }
         }
         // From now on there are no more power cuts.
         member.disk().cutAfter(Long.MAX_VALUE);
@@ -423,7 +533,7 @@ final class Simulation {
                 throw new AssertionError("configuration: the leader " + leader + " counts " + Long.toHexString(id)
                         + ", who is no member");
             }
-            SimMember.Process process = require(members.get(id));
+            SimMember.Process process = require(machineOf(id));
             if (process.apply.appliedIndex() != leading.apply.appliedIndex()
                     || process.digest() != leading.digest()
                     || !process.raftStatus()
@@ -432,7 +542,7 @@ final class Simulation {
                     || hash(process) != hash(leading)
                     || !space(process).equals(space(leading))) {
                 throw new AssertionError(
-                        "agreement: " + members.get(id) + " is at " + process.apply.appliedIndex() + " "
+                        "agreement: " + machineOf(id) + " is at " + process.apply.appliedIndex() + " "
                                 + process.raftStatus().configuration() + ", the leader " + leader + " at "
                                 + leading.apply.appliedIndex() + " "
                                 + leading.raftStatus().configuration());
@@ -440,7 +550,7 @@ final class Simulation {
         }
         int[] left = {leading.raftStatus().progress().size()};
         for (long id : leading.raftStatus().progress().keySet()) {
-            SimClient.readAll(require(members.get(id)), history, scheduler, () -> left[0]--);
+            SimClient.readAll(require(machineOf(id)), history, scheduler, () -> left[0]--);
         }
         scheduler.runUntil(scheduler.now() + 5 * SECOND);
         if (left[0] > 0) {
@@ -495,6 +605,6 @@ final class Simulation {
 
     @Override
     public String toString() {
-        return "seed " + seed + ", " + options;
+        return "seed " + seed + ", " + options + (world.losses() == null ? "" : ", " + world.losses());
     }
 }

@@ -105,11 +105,7 @@ class SimulationTest {
         try {
             return simulation.run();
         } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError(
-                    simulation + " failed: " + e.getMessage() + "\nthe end of what happened:\n" + simulation.trace()
-                            + "\nrun again: ./mvnw test -pl integration-tests/simulation -am -Dsurefire.failIfNoSpecifiedTests=false"
-                            + " -Dtest=SimulationTest -Dcairn.seed=" + seed,
-                    e);
+            throw simulation.explain(e, SimulationTest.class);
         }
     }
 }
