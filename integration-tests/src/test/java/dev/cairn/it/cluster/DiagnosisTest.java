@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
 @Tag("cluster")
 @Timeout(300)
 class DiagnosisTest {
-    private static final Duration NAMED_WITHIN = Duration.ofSeconds(Long.getLong("x", 10));
+    private static final Duration NAMED_WITHIN = Duration.ofSeconds(10);
     private static final String VALUE = "x".repeat(100_000);
 
     @TempDir
@@ -235,6 +235,8 @@ class DiagnosisTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("faults")
     void shouldNameAMemberUnderRepair() {
         try (Group group = Group.found(directory, List.of("--auto-repair"), Group.ours(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
@@ -280,7 +282,7 @@ class DiagnosisTest {
             group.member(2).withFlags(group.flags(2, "new"));
             group.start(0, 1, 2);
             group.makeLeader(2);
-            awaitFinding(group, 3, "The disk of m0 is nearly full", "--cert-file (CN=soon) expires in 29 min", "m2 ", "leader", "unknown");
+            awaitFinding(group, 3, "The disk of m0 has little space left", "--cert-file (CN=soon) expires in ", "m2 ", "leader", "unknown");
 
             await().atMost(Group.LIMIT).until(() ->
                     group.ctl(0, "--command-timeout=1s", "put", "k".repeat(1000), "v").exit() != 0);

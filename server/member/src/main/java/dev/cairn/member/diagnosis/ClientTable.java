@@ -104,7 +104,7 @@ public final class ClientTable {
         }
 
         public boolean lacksUser() {
-            return user.isEmpty() && key != OTHER;
+            return user.isEmpty() && !key.equals(OTHER);
         }
 
         public void setUser(String name) {
@@ -114,7 +114,7 @@ public final class ClientTable {
         }
 
         public boolean lacksUserAgent() {
-            return userAgent == null && key != OTHER;
+            return userAgent == null && !key.equals(OTHER);
         }
 
         public void setUserAgent(String text) {

@@ -24,7 +24,7 @@ import dev.cairn.proto.cairnpb.Finding.Severity;
 final class SpaceRules {
     private static final double LOW_SPACE_SHARE = 0.8;
 
-    /** The log reserves its next segment, of 64 MB, in advance. */
+    /** Room for the current segment of the log and the next one. */
     private static final long DISK_CRITICAL_BYTES = 128_000_000;
 
     // A disk is nearly full if it is below both.
@@ -120,7 +120,7 @@ final class SpaceRules {
         return FindingKind.FULL_DISK
                 .finding(
                         vitals.getDiskFreeBytes() < DISK_CRITICAL_BYTES ? Severity.CRITICAL : Severity.WARNING,
-                        "The disk of " + Texts.name(member) + " is nearly full")
+                        "The disk of " + Texts.name(member) + " has little space left")
                 .addMembers(member.getId())
                 .addEvidence(Texts.share(vitals.getDiskFreeBytes(), vitals.getDiskBytes()) + " are free")
                 .addEvidence("the store takes up to " + HumanBytes.text(member.getReport().getDbBytes()));
