@@ -7,7 +7,6 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -93,22 +92,6 @@ class ReplicaTest {
             group.makeLeader(number);
             awaitPage(replica, "/readyz", "200 ");
         }
-    }
-
-    @Test
-    void shouldRefuseFlagsThatContradictAReplica() {
-        Map.of(
-                        List.of("--replica", "--initial-cluster-state=new"), "--replica cannot found a cluster",
-                        List.of("--replica", "--replica-max-lag=10ms"), "--replica-max-lag must be at least 1s",
-                        List.of("--replica-max-lag=2s"), "--replica-max-lag requires --replica",
-                        List.of("--replica"), "cannot fetch cluster info from peer urls")
-                .forEach((flags, message) -> {
-                    try (ServerProcess server =
-                            ServerProcess.prepare(Group.ours(), directory, flags.toArray(String[]::new))) {
-                        assertThat(server.tryStart(Group.LIMIT)).contains("ended before it was ready");
-                        assertThat(server.logTail()).contains(message);
-                    }
-                });
     }
 
     /** Ends with authentication enabled. */

@@ -2,13 +2,15 @@ package dev.cairn.it.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
+import java.time.Duration;
+import dev.cairn.it.process.Command;
 import com.google.gson.JsonObject;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Goal: after {@code etcdutl recover}, a kube-apiserver that kept running forgets the objects that were lost. Method:
- * the surviving member has missed the last writes, which the API server's watch cache holds.
+ * a copy of the only member's directory survives. It lacks the last writes, which the watch cache holds.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class LostQuorumTest {
@@ -28,17 +30,21 @@ class LostQuorumTest {
 
     @Test
     void shouldStartTheWatchCacheAgain(@TempDir Path directory) throws IOException {
-        try (ControlPlane plane = ControlPlane.start(directory, Collections.nCopies(3, Programs.ours()))) {
+        try (ControlPlane plane = ControlPlane.start(directory, List.of(Programs.ours()))) {
             ApiClient api = plane.api();
             create(plane, "/api/v1/namespaces", "team");
             create(plane, ALL, "kept");
-            ServerProcess survivor = plane.members().get(2);
-            plane.etcdctl(survivor, "get", "any").success();
-            survivor.kill();
+            ServerProcess survivor = plane.members().get(0);
+            Path copy = directory.resolve("copy");
+            survivor.signal("STOP");
+            Command.run(List.of("cp", "-a", survivor.dataDirectory().toString(), copy.toString()), Duration.ofMinutes(1))
+                    .success();
+            survivor.signal("CONT");
             create(plane, ALL, "lost");
             awaitCached(plane, "kept", "lost");
             long before = version(api.get(CACHED).expect(200));
-            plane.members().forEach(ServerProcess::close);
+            survivor.kill();
+            Files.move(copy, survivor.withoutData().dataDirectory());
 
             Etcdutl.ours("recover", "--yes", survivor.dataDirectory().toString()).success();
             survivor.start();
