@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,14 +90,7 @@ public final class MajorityCheck {
         try {
             HashKv local = localHashes.at(0);
             List<PeerHashes.Response> answers = peers.at(local.hashRevision());
-            if (answers.stream().anyMatch(answer -> answer.failure() == PeerHashes.Failure.FUTURE_REVISION)) {
-                // This member may have revisions that the others have never written.
-                answers = peers.at(0);
-                Optional<HashKv> theirs = majority(answers);
-                local = theirs.isEmpty() ? local : localHashes.at(theirs.get().hashRevision());
-            }
-            HashKv own = local;
-            confirmed = isOutvoted(own, answers) || isQuorum(1 + count(answers, own));
+            confirmed = isOutvoted(local, answers) || isQuorum(1 + count(answers, local));
         } catch (KvException e) {
             throw new CorruptionCheck.CheckException(String.valueOf(e.getMessage()), e);
         }
@@ -122,6 +116,24 @@ public final class MajorityCheck {
 
     /** Whether the majority has another hash for the same revisions. If so, the member stops as soon as it may. */
     public boolean isOutvoted(HashKv local, List<PeerHashes.Response> answers) {
+        long behind = ofVoters(answers)
+                .filter(answer -> answer.failure() == PeerHashes.Failure.FUTURE_REVISION)
+                .count();
+        if (!isQuorum(behind)) {
+            return differs(local, answers);
+        }
+        // This member may have revisions that the others have never written, so compare at their newest one.
+        List<PeerHashes.Response> newest = peers.at(0);
+        Optional<HashKv> theirs = majority(newest);
+        try {
+            return theirs.isPresent() && differs(localHashes.at(theirs.get().hashRevision()), newest);
+        } catch (KvException e) {
+            // The stores have moved on meanwhile. The next comparison decides.
+            return false;
+        }
+    }
+
+    private boolean differs(HashKv local, List<PeerHashes.Response> answers) {
         Optional<HashKv> other =
                 majority(answers).filter(hash -> isComparable(hash, local) && hash.hash() != local.hash());
         other.ifPresent(hash -> {
@@ -147,12 +159,15 @@ public final class MajorityCheck {
 
     /** The number of other voters that report this hash. */
     private long count(List<PeerHashes.Response> answers, HashKv hash) {
-        List<Long> ids = voters.get().stream().map(Member::id).toList();
-        return answers.stream()
-                .filter(answer -> ids.contains(answer.memberId()))
+        return ofVoters(answers)
                 .map(PeerHashes.Response::hash)
                 .filter(other -> other != null && isComparable(other, hash) && other.hash() == hash.hash())
                 .count();
+    }
+
+    private Stream<PeerHashes.Response> ofVoters(List<PeerHashes.Response> answers) {
+        List<Long> ids = voters.get().stream().map(Member::id).toList();
+        return answers.stream().filter(answer -> ids.contains(answer.memberId()));
     }
 
     private boolean isQuorum(long members) {

@@ -118,9 +118,13 @@ class MajorityCheckTest {
 
     @Test
     void shouldFindThatItHasRevisionsThatNobodyWrote() {
-        alarmed = true;
-        answers.put(10L, List.of(Response.failed(2, List.of(), Failure.FUTURE_REVISION)));
+        List<Response> behind = List.of(
+                Response.failed(2, List.of(), Failure.FUTURE_REVISION),
+                Response.failed(3, List.of(), Failure.FUTURE_REVISION));
+        answers.put(0L, List.of(peer(2, hash(7, 6)), peer(3, hash(7, 6))));
+        assertThat(check.isOutvoted(hash(7, 10), behind)).isFalse();
         answers.put(0L, List.of(peer(2, hash(8, 6)), peer(3, hash(8, 6))));
+        assertThat(check.isOutvoted(hash(7, 10), behind)).isTrue();
         assertThatThrownBy(() -> pass(5)).hasMessageContaining("the hash at revision 6 is 7");
     }
 
