@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.format.KeyState;
+import dev.cairn.mvcc.format.KeyTable;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.format.Version;
@@ -69,11 +70,77 @@ public final class KeyReader {
             return cursor.valueBytes(cursor.key());
         }
 
+        /** 0 if the key has none. */
+        public long lease() {
+            return cursor.lease();
+        }
+
         @Override
         public void close() {
             cursor.close();
         }
     }
+
+    /** A cursor before the first key of the range that has any version. Close it. */
+    public KnownKeys knownKeys(KeyRange range) {
+        return new KnownKeys(range);
+    }
+
+    /** Live and deleted keys in key order. Unlike {@link Cursor} it skips none, so each step takes a bounded time. */
+    public final class KnownKeys implements AutoCloseable {
+        private final KeyRange range;
+        private final KeyTable.Scan stored;
+        private @Nullable ByteString nextInOverlay;
+        private ByteString key = ByteString.EMPTY;
+        private boolean deleted;
+
+        private KnownKeys(KeyRange range) {
+            this.range = range;
+            stored = ReadView.IDX.scan(view.txn(), range.start());
+            nextInOverlay = view.overlay().ceiling(range.start());
+        }
+
+        /** Moves to the next key. Returns false if there is none. */
+        public boolean next() {
+            ByteString nextStored = stored.atEnd() ? null : stored.key();
+            ByteString least = KeyRange.least(nextStored, nextInOverlay);
+            if (least == null || !range.contains(least)) {
+                return false;
+            }
+            key = least;
+            deleted = false;
+            if (key.equals(nextStored)) {
+                deleted = KeyState.isTombstone(stored.value());
+                stored.next();
+            }
+            if (key.equals(nextInOverlay)) {
+                Version version = view.overlay().at(key, main);
+                deleted = version == null ? deleted : version.tombstone();
+                nextInOverlay = view.overlay().higher(key);
+            }
+            return true;
+        }
+
+        public ByteString key() {
+            return key;
+        }
+
+        /** Null unless the key is deleted and its last value can still be read. */
+        public @Nullable Deletion deletion() {
+            List<VersionSummary> newest = deleted ? versions(key, 2) : List.of();
+            return newest.size() == 2 && newest.get(0).deleted()
+                    ? new Deletion(newest.get(0).revision(), newest.get(1))
+                    : null;
+        }
+
+        @Override
+        public void close() {
+            stored.close();
+        }
+    }
+
+    /** The revision that deleted a key, and the version that it ended. */
+    public record Deletion(long revision, VersionSummary last) {}
 
     /** One version of a key, without its value. */
     public record VersionSummary(long revision, boolean deleted, long lease, int valueBytes) {}

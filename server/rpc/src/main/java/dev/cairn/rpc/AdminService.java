@@ -252,8 +252,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void identity(NoArguments request, StreamObserver<IdentityResponse> call) {
         Calls.answer(
                 call,
-                IdentityResponse.newBuilder()
-                        .setUser(member.access().nameOf(Caller.current().credentials()))
+                member.access().describe(Caller.current().credentials()).toBuilder()
                         .setMember(member.name())
                         .build());
     }

@@ -3,6 +3,7 @@ package dev.cairn.member.access;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import com.google.protobuf.Message;
 import dev.cairn.auth.AuthError;
+import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.AuthStore;
@@ -14,9 +15,11 @@ import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.proto.cairnpb.IdentityResponse;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -111,6 +114,24 @@ public final class Access {
                 ? ofCertificate(caller, now)
                 : tokens.identityOf(token, now.revision(), System.nanoTime());
         return who == null ? "" : who.username();
+    }
+
+    /** The caller's name and permissions, as this member has them. Unlike etcd's calls, this needs no quorum. */
+    public IdentityResponse describe(Credentials caller) {
+        AuthSnapshot now = store.snapshot();
+        IdentityResponse.Builder identity = IdentityResponse.newBuilder().setUser(nameOf(caller));
+        try {
+            for (String role : now.isEnabled() ? now.rolesOf(identity.getUser()) : List.of(AuthSnapshot.ROOT)) {
+                if (role.equals(AuthSnapshot.ROOT)) {
+                    return identity.setRoot(true).clearPermissions().build();
+                }
+                identity.addAllPermissions(now.permissionsOf(role));
+            }
+        } catch (AuthException e) {
+            // A certificate may name a user that does not exist.
+            identity.clearPermissions();
+        }
+        return identity.build();
     }
 
     /**

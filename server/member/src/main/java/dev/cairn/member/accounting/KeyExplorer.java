@@ -24,8 +24,12 @@ public final class KeyExplorer {
     private static final long SEARCH_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int VERSIONS_MAX = 1000;
 
+    /** For each folder. With {@link #ENTRIES_MAX}, this bounds the work for a page. */
+    private static final int COUNTED_KEYS_MAX = 1000;
+
     private final KeyReader reader;
     private final KeysResponse.Builder page = KeysResponse.newBuilder();
+    private final long startNanos = System.nanoTime();
     private long pageBytes;
 
     private KeyExplorer(KeyReader reader) {
@@ -37,9 +41,11 @@ public final class KeyExplorer {
         return store.readKeys(reader -> new KeyExplorer(reader).browse(request));
     }
 
-    /** One page of the keys that contain a text. It may be empty although there are more. */
+    /** One page of the live, leased or deleted keys that contain a text. It may be empty although there are more. */
     public static KeysResponse search(MvccStore store, SearchRequest request) throws KvException {
-        return store.readKeys(reader -> new KeyExplorer(reader).search(request));
+        return store.readKeys(reader -> request.getAmong() == SearchRequest.Among.DELETED
+                ? new KeyExplorer(reader).searchDeleted(request)
+                : new KeyExplorer(reader).search(request));
     }
 
     /** The newest versions of a key, which may be deleted, without their values. */
@@ -47,12 +53,11 @@ public final class KeyExplorer {
         return store.readKeys(reader -> history(reader, key));
     }
 
-    /** Takes one seek for each entry, however many keys a folder has. */
     private KeysResponse browse(BrowseRequest request) {
         String separator = KeyText.raw(request.getSeparator());
         ByteString from = request.getFrom();
         while (from != null) {
-            try (KeyReader.Cursor cursor = cursor(request.getPrefix(), from)) {
+            try (KeyReader.Cursor cursor = reader.keys(rest(request.getPrefix(), from))) {
                 if (!cursor.next()) {
                     break;
                 }
@@ -69,7 +74,7 @@ public final class KeyExplorer {
                     from = KeyRange.single(key).end();
                 } else {
                     ByteString folder = KeyRange.copyOf(key.substring(0, at + separator.length()));
-                    add(folder).setFolder(true);
+                    count(add(folder).setFolder(true));
                     from = KeyRange.ofPrefix(folder).end();
                 }
             }
@@ -77,24 +82,60 @@ public final class KeyExplorer {
         return page.build();
     }
 
+    private void count(KeyEntry.Builder folder) {
+        try (KeyReader.Cursor cursor = reader.keys(KeyRange.ofPrefix(folder.getKey()))) {
+            int keys = 0;
+            while (keys < COUNTED_KEYS_MAX && cursor.next()) {
+                keys++;
+            }
+            folder.setKeys(keys).setMoreKeys(keys == COUNTED_KEYS_MAX && cursor.next());
+        }
+    }
+
     private KeysResponse search(SearchRequest request) {
         String text = KeyText.raw(request.getText());
-        long startNanos = System.nanoTime();
-        long examined = 0;
-        try (KeyReader.Cursor cursor = cursor(request.getPrefix(), request.getFrom())) {
-            for (; cursor.next(); examined++) {
+        boolean leased = request.getAmong() == SearchRequest.Among.LEASED;
+        try (KeyReader.Cursor cursor = reader.keys(rest(request.getPrefix(), request.getFrom()))) {
+            while (cursor.next()) {
                 ByteString key = cursor.key();
-                if (isFull() || (examined > 0 && System.nanoTime() - startNanos > SEARCH_NANOS_MAX)) {
-                    page.setNext(key);
+                if (!examines(key)) {
                     break;
                 }
-                if (KeyText.raw(key).contains(text)
-                        || (request.getInValues() && KeyText.raw(cursor.value()).contains(text))) {
-                    add(key).setValueBytes(cursor.valueBytes());
+                if ((!leased || cursor.lease() != 0)
+                        && (KeyText.raw(key).contains(text)
+                                || (request.getInValues()
+                                        && KeyText.raw(cursor.value()).contains(text)))) {
+                    add(key).setValueBytes(cursor.valueBytes()).setLease(cursor.lease());
                 }
             }
         }
-        return page.setExamined(examined).build();
+        return page.build();
+    }
+
+    private KeysResponse searchDeleted(SearchRequest request) {
+        String text = KeyText.raw(request.getText());
+        try (KeyReader.KnownKeys keys = reader.knownKeys(rest(request.getPrefix(), request.getFrom()))) {
+            while (keys.next() && examines(keys.key())) {
+                KeyReader.Deletion deletion = KeyText.raw(keys.key()).contains(text) ? keys.deletion() : null;
+                if (deletion != null) {
+                    add(keys.key())
+                            .setDeletedRevision(deletion.revision())
+                            .setValueBytes(deletion.last().valueBytes())
+                            .setLease(deletion.last().lease());
+                }
+            }
+        }
+        return page.build();
+    }
+
+    /** Counts the key as examined, or ends the page before it. A page examines at least one key. */
+    private boolean examines(ByteString key) {
+        if (isFull() || (page.getExamined() > 0 && System.nanoTime() - startNanos > SEARCH_NANOS_MAX)) {
+            page.setNext(key);
+            return false;
+        }
+        page.setExamined(page.getExamined() + 1);
+        return true;
     }
 
     private static HistoryResponse history(KeyReader reader, ByteString key) {
@@ -112,8 +153,8 @@ public final class KeyExplorer {
         return history.build();
     }
 
-    private KeyReader.Cursor cursor(ByteString prefix, ByteString from) {
-        return reader.keys(KeyRange.ofPrefix(prefix).intersect(new KeyRange(from, null)));
+    private static KeyRange rest(ByteString prefix, ByteString from) {
+        return KeyRange.ofPrefix(prefix).intersect(new KeyRange(from, null));
     }
 
     private boolean isFull() {

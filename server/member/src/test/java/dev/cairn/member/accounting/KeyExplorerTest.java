@@ -1,6 +1,7 @@
 package dev.cairn.member.accounting;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
@@ -19,9 +20,12 @@ import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.testing.Seed;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +99,60 @@ class KeyExplorerTest {
                     .as("seed %s", seed)
                     .extracting(KeyEntry::getKey)
                     .isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void shouldCountTheKeysOfAFolderUpToAThousand() throws KvException {
+        for (int i = 0; i <= 1000; i++) {
+            put(text("a/" + i), "");
+            put(text("b/c/" + i), "");
+        }
+        delete(text("b/c/7"));
+        put(text("c/"), "");
+
+        assertThat(KeyExplorer.browse(
+                                store,
+                                BrowseRequest.newBuilder()
+                                        .setSeparator(text("/"))
+                                        .build())
+                        .getEntriesList())
+                .extracting(KeyEntry::getKeys, KeyEntry::getMoreKeys)
+                .containsExactly(tuple(1000L, true), tuple(1000L, false), tuple(1L, false));
+    }
+
+    @Test
+    void shouldFindTheKeysDeletedSinceTheLastCompaction() throws KvException {
+        Map<ByteString, Integer> live = new HashMap<>();
+        Map<ByteString, KeyEntry> deleted = new TreeMap<>(KeyRange.KEY_ORDER);
+        for (int step = 0; step < 5000; step++) {
+            ByteString changed = key(1);
+            if (random.nextBoolean()) {
+                live.put(changed, random.nextInt(9));
+                put(changed, "v".repeat(live.get(changed)));
+                deleted.remove(changed);
+            } else if (live.containsKey(changed)) {
+                delete(changed);
+                KeyEntry.Builder entry = KeyEntry.newBuilder().setKey(changed).setValueBytes(live.remove(changed));
+                deleted.put(
+                        changed,
+                        entry.setDeletedRevision(store.currentRevision()).build());
+            }
+            if (random.nextInt(20) == 0) {
+                store.flusher().flush();
+            }
+            long compacted = store.currentRevision() - random.nextInt(50);
+            if (random.nextInt(200) == 0 && compacted > Math.max(0, store.compactedRevision())) {
+                store.scheduleCompaction(compacted, null);
+                store.applied(++index, 1);
+                deleted.values().removeIf(entry -> entry.getDeletedRevision() <= compacted);
+            }
+            ByteString prefix = key(0);
+            assertThat(search(SearchRequest.newBuilder().setPrefix(prefix).setAmong(SearchRequest.Among.DELETED)))
+                    .as("seed %s", seed)
+                    .isEqualTo(deleted.values().stream()
+                            .filter(entry -> entry.getKey().startsWith(prefix))
+                            .toList());
         }
     }
 
