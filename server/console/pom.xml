@@ -22,4 +22,20 @@
       <artifactId>cairn-transport</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The page shows the section of the runbook that belongs to a finding. -->
+      <resource>
+        <directory>../../docs</directory>
+        <includes>
+          <include>operations.md</include>
+        </includes>
+        <targetPath>dev/cairn/console</targetPath>
+      </resource>
+    </resources>
+  </build>
 </project>

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.cairn.it.process.Command;
 import java.io.IOException;
@@ -32,8 +33,8 @@ final class Browser implements AutoCloseable {
     private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
     private static final Duration LIMIT = Duration.ofSeconds(40);
 
-    /** While a dialog is open, nothing else can be used. */
-    private static final String SCOPE = "(//dialog | //body[not(dialog)])";
+    /** While a dialog is open, nothing below it can be used. */
+    private static final String SCOPE = "(//body/dialog[last()] | //body[not(dialog)])";
 
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -117,8 +118,27 @@ final class Browser implements AutoCloseable {
         return retry(() -> assertThat(text()).containsPattern(pattern));
     }
 
+    /** Waits for the state of the cluster at the top of the page, whether or not the view has loaded. */
+    Browser seesAtTop(Duration limit, String pattern) {
+        await().atMost(limit)
+                .untilAsserted(() -> assertThat(textOf("header")).containsPattern(pattern));
+        return this;
+    }
+
+    /** Moves the pointer to the middle of an element. */
+    Browser pointAt(String path) {
+        return retry(() -> {
+            Map<String, Object> move = Map.of("type", "pointerMove", "x", 0, "y", 0, "origin", element(path));
+            post("/actions", Map.of("actions", List.of(Map.of("type", "pointer", "id", "mouse", "actions", List.of(move)))));
+        });
+    }
+
+    String textOf(String selector) {
+        return evaluate("document.querySelector('" + selector + "').innerText").getAsString();
+    }
+
     String text() {
-        return evaluate("document.body.innerText").getAsString();
+        return textOf("body");
     }
 
     JsonElement evaluate(String expression) {
@@ -191,15 +211,12 @@ final class Browser implements AutoCloseable {
                         Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme)))));
     }
 
+    private JsonObject element(String path) {
+        return post("/element", Map.of("using", "xpath", "value", SCOPE + path)).getAsJsonObject();
+    }
+
     private String find(String path) {
-        return "/element/"
-                + post("/element", Map.of("using", "xpath", "value", SCOPE + path))
-                        .getAsJsonObject()
-                        .asMap()
-                        .values()
-                        .iterator()
-                        .next()
-                        .getAsString();
+        return "/element/" + element(path).asMap().values().iterator().next().getAsString();
     }
 
     /** Each step waits until the view is loaded, since what it uses would be replaced otherwise. */

@@ -6,21 +6,27 @@ import dev.cairn.it.cluster.Group;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console of a cluster with two members of Cairn and one of etcd. */
-@Timeout(180)
+@Timeout(300)
 class ConsoleClusterTest {
+    /** From a fault until the top of the page names it. */
+    private static final Duration PROMPT = Duration.ofSeconds(10);
+
     @Test
-    void shouldShowMembersBackupsAndAlarmsAndMoveTheLeader(@TempDir Path directory) throws IOException {
+    void shouldNameEachFaultOnTheFirstScreen(@TempDir Path directory) throws IOException {
         try (Browser browser = new Browser(directory);
-                Group group = Group.found(directory, List.of(), Group.ours(), Group.ours(), Programs.real("etcd"))) {
+                Group group = Group.found(
+                        directory, List.of(), Group.ours(), Group.ours(), Programs.real("etcd"))) {
             group.member(0).kill();
             group.member(0)
                     .withFlags(
@@ -31,32 +37,109 @@ class ConsoleClusterTest {
                     .start();
             group.makeLeader(0);
             group.ctlUntilDone(0, "put", "/key", "value");
-            String first = group.member(0).clientUrl() + "/console/";
-            String second = group.member(1).clientUrl() + "/console/";
 
-            browser.open(first + "#cluster")
-                    .sees("(this)", "leader", "follower", ", etcd", ", Cairn", "good", "Mean latency")
-                    .picture("cluster");
-            assertThat(browser.open(second + "#keys?key=/key")
-                            .sees("read-only", "Put")
-                            .text())
-                    .as("the author, from the first member")
-                    .doesNotContain("Edit");
-            Command.start(Command.etcdctl(group.member(0), "put", "/large"))
-                    .input("x".repeat(600_000))
-                    .await(Duration.ofMinutes(1));
-            browser.open(first + "#cluster")
-                    .sees("NOSPACE")
-                    .click("Move leader")
-                    .clickAt("//option[contains(., '" + group.id(1) + "')]")
-                    .type("confirmation", "move" + Browser.ENTER)
-                    .sees("Move leader: done");
-            assertThat(group.awaitLeader()).isEqualTo(1);
-
-            group.member(2).kill();
-            browser.open(second + "#cluster").sees("no response");
-            assertThat(group.member(0).log()).contains("MoveLeader");
+            showsAGoodDay(browser, group);
+            namesAndDisarmsAlarms(browser, group);
+            movesTheLeader(browser, group);
+            namesFrozenMembers(browser, group);
+            namesALostQuorumAtTheLogin(browser, group);
             assertThat(browser.errors()).isEmpty();
         }
+    }
+
+    private static String console(Group group, int member) {
+        return group.member(member).clientUrl() + "/console/";
+    }
+
+    private static void showsAGoodDay(Browser browser, Group group) throws IOException {
+        browser.open(console(group, 0))
+                .sees("3 of 3 members up", "(this)", "leader", "follower", "etcd", "Cairn", "good")
+                .picture("cluster");
+        assertThat(browser.clickAt("//td//a")
+                        .sees("read-only")
+                        .open(console(group, 1) + "#keys?key=/key")
+                        .sees("Put")
+                        .text())
+                .as("the author, from the first member")
+                .doesNotContain("Edit");
+        Command watcher = Command.start(Command.etcdctl(group.member(0), "watch", "/key"));
+        try {
+            browser.click("Clients").seesPattern("127.0.0.1:\\d+\\s+grpc-go").picture("clients");
+        } finally {
+            watcher.kill();
+        }
+        browser.click("Metrics").sees("p99 / p50").picture("metrics");
+        browser.pointAt("//figure/*[name()='svg']").seesPattern("at \\d\\d:\\d\\d:\\d\\d");
+    }
+
+    private static void namesAndDisarmsAlarms(Browser browser, Group group) throws IOException {
+        browser.open(console(group, 0) + "#keys").sees("no alarms");
+        // Incompressible values, so that the store stays full and the alarm does not clear by itself.
+        byte[] noise = new byte[25_000];
+        Random random = new Random(1);
+        Command.Result put;
+        do {
+            random.nextBytes(noise);
+            put = Command.start(Command.etcdctl(group.member(0), "put", "/large"))
+                    .input(new String(noise, StandardCharsets.ISO_8859_1))
+                    .await(Duration.ofMinutes(1));
+        } while (put.out().contains("OK"));
+        browser.seesAtTop(PROMPT, "(?s)Critical.*NOSPACE").click("Cluster").sees("Raised by").picture("alarm");
+        browser.click("Runbook").sees("alarm disarm").click("Close");
+        group.ctlUntilDone(0, "del", "/large");
+        browser.click("Compact").type("revision", revision(group)).type("confirmation", "compact" + Browser.ENTER);
+        browser.sees("no alarms");
+
+        browser.evaluate("fetch('api/maintenance/alarm', {method: 'POST', body: JSON.stringify("
+                + "{action: 'ACTIVATE', alarm: 'CORRUPT', memberID: String(0x" + group.id(2) + "n)})}).then(r => r.ok)");
+        browser.seesAtTop(PROMPT, "(?s)Critical.*CORRUPT")
+                .click("Disarm")
+                .type("confirmation", "disarm" + Browser.ENTER)
+                .sees("Disarm CORRUPT of m2: done", "no alarms");
+    }
+
+    private static String revision(Group group) {
+        return group.ctlUntilDone(0, "get", "/key", "-w", "fields").replaceFirst("(?s).*\"Revision\" : (\\d+).*", "$1");
+    }
+
+    private static void movesTheLeader(Browser browser, Group group) throws IOException {
+        group.makeLeader(0);
+        browser.seesAtTop(PROMPT, "leader default")
+                .click("Move leader")
+                .clickAt("//option[contains(., '" + group.id(1) + "')]")
+                .type("confirmation", "move" + Browser.ENTER)
+                .sees("Move leader: done");
+        assertThat(group.awaitLeader()).isEqualTo(1);
+        assertThat(group.member(0).log()).contains("MoveLeader");
+        browser.click("Events").sees("NOSPACE", "m1 leads").picture("events");
+    }
+
+    private static void namesFrozenMembers(Browser browser, Group group) throws IOException {
+        browser.open(console(group, 1)).sees("3 of 3 members up");
+        group.member(0).signal("STOP");
+        browser.seesAtTop(PROMPT, "(?s)stuck.*2 of 3 members up");
+        group.member(0).signal("CONT");
+
+        browser.open(console(group, 0)).sees("3 of 3 members up");
+        group.member(0).signal("STOP");
+        browser.seesAtTop(PROMPT, "(?s)has not answered for \\d+ s.*Try").picture("frozen");
+        group.member(0).signal("CONT");
+        browser.seesAtTop(PROMPT, "3 of 3 members up");
+    }
+
+    private static void namesALostQuorumAtTheLogin(Browser browser, Group group) throws IOException {
+        group.member(2).kill();
+        browser.seesAtTop(PROMPT, "(?s)down.*2 of 3 members up").seesPattern("down\\s+–\\s+no response");
+
+        group.ctlUntilDone(0, "user", "add", "root:secret");
+        group.ctlUntilDone(0, "auth", "enable");
+        group.member(1).kill();
+        browser.open(console(group, 0))
+                .seesAtTop(PROMPT, "(?s)Critical.*quorum.*1 of 3 members up.*no leader")
+                .sees("Nobody can log in")
+                .type("name", "root")
+                .type("password", "secret" + Browser.ENTER)
+                .seesPattern("quorum.* \\(etcdserver: ")
+                .picture("login");
     }
 }

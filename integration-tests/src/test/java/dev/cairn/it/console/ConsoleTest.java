@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -79,7 +80,7 @@ class ConsoleTest {
 
     @Test
     void shouldBrowseAndSearchAMillionKeys() {
-        open("").sees("many/");
+        open("#keys").sees("many/");
         long bytes = browser.evaluate(
                         "performance.getEntries().reduce((sum, each) => sum + (each.transferSize ?? 0), 0)")
                 .getAsLong();
@@ -87,7 +88,7 @@ class ConsoleTest {
                 + browser.evaluate("performance.getEntriesByName('keys-shown')[0].startTime") + " ms");
         assertThat(bytes).isBetween(1L, 300_000L);
 
-        browser.click("many/").sees("1000199").click("More").sees("1000399");
+        browser.seesPattern("many/\\s+1,000,0\\d\\d keys").click("many/").sees("1000199").click("More").sees("1000399");
         browser.type("search", "v999999").click("in values too").click("Show").sees("/many/1999999");
         site.put("user:ada:mail", "ada@example.org");
         open("#keys?prefix=user:&separator=:")
@@ -118,6 +119,9 @@ class ConsoleTest {
                 .hasContent(json);
         assertThat(browser.click("password").sees("Reveal").text()).doesNotContain("hunter2");
         browser.click("Reveal").sees("hunter2");
+        site.put("/registry/crd", "{\"metadata\":{\"managedFields\":[{\"manager\":\"kubectl\"}],\"name\":\"a\"}}");
+        assertThat(open("#keys?key=/registry/crd").sees("managedFields", "\"name\"").text()).doesNotContain("kubectl");
+        browser.clickAt("//pre//summary").sees("kubectl");
         open("#keys?key=/registry/pods/shop/web-0")
                 .sees(
                         "\"kind\": \"Pod\"",
@@ -144,6 +148,8 @@ class ConsoleTest {
                 .click("%E2%80%AE%0A#&?")
                 .sees("lineU+000D")
                 .click("Edit")
+                .click("Review")
+                .sees("The values are the same")
                 .click("Save")
                 .sees("version 2");
         assertThat(site.values("/odd/%E2")).containsExactly("line%0D%0A");
@@ -159,7 +165,8 @@ class ConsoleTest {
                 .sees("- memory=4Gi", "+ memory=8Gi")
                 .picture("history");
         browser.click("Delete").click("Delete").sees("does not exist");
-        open("#audit").sees("delete /history/limits");
+        open("#audit").type("key", "/history/" + Browser.ENTER).sees("delete /history/limits");
+        browser.type("user", "nobody" + Browser.ENTER).sees("No calls");
         open("#keys?key=/history/limits")
                 .seesPattern("deleted\\s+20[-0-9: ]+\\s+" + (secured ? "root" : "–") + "\\s+Txn");
         browser.clickAt("//tr[td[normalize-space()='" + first + "']]//button")
@@ -170,33 +177,61 @@ class ConsoleTest {
     }
 
     @Test
-    void shouldEditOnlyWhatIsUnchanged() {
+    void shouldEditOnlyWhatIsUnchanged() throws IOException {
         open("#keys?key=/edit/a")
                 .click("New key")
                 .type("key", "/edit/a")
                 .type("value", "é 1")
+                .click("Review")
                 .click("Create")
                 .sees("version 1")
                 .click("Edit")
-                .type("value", "mine");
+                .type("value", "mine")
+                .click("Review")
+                .sees("- é 1", "+ mine");
         assertThat(site.values("/edit/")).containsExactly("é 1");
         site.put("/edit/a", "theirs");
 
-        browser.click("Save").sees("has changed").press(Browser.ESCAPE);
+        browser.click("Save").sees("has changed");
         assertThat(site.values("/edit/")).containsExactly("theirs");
         open("#keys?key=/edit/a")
                 .click("Edit")
-                .type("value", "mine")
+                .type("value", "{\"a\":1,}")
+                .click("Review")
+                .sees("not valid JSON")
                 .click("Save")
-                .sees("version 3");
-        assertThat(site.values("/edit/")).containsExactly("mine");
+                .picture("edit");
+        assertThat(site.values("/edit/")).containsExactly("theirs");
+        browser.click("Save it anyway").click("Save").sees("version 3");
+        assertThat(site.values("/edit/")).containsExactly("{\"a\":1,}");
+    }
+
+    @Test
+    void shouldRestoreADeletedPrefixButNotItsLocks() throws IOException {
+        for (int i = 0; i < 300; i++) {
+            site.put("/gone/" + i, "value " + i);
+        }
+        site.ctl("del /gone/7");
+        List<String> before = site.values("/gone/");
+        String lease = site.ctl("lease grant 900").split(" ")[1];
+        site.ctl("put /gone/lock held --lease=" + lease);
+        site.ctl("del --prefix /gone/");
+
+        open("#deleted?prefix=/gone/").sees("301 deleted keys", "and 297 more").picture("deleted");
+        site.put("/gone/0", "newer");
+        browser.click("Restore")
+                .click("Restore")
+                .sees("Restored 298 keys; skipped 1 that had a lease and 1 that exist again", "2 deleted keys");
+        assertThat(site.values("/gone/")).startsWith("newer").containsAll(before.subList(1, 299)).hasSize(299);
+        site.ctl("lease revoke " + lease);
     }
 
     @Test
     void shouldExportDeleteAndImportAPrefix() throws IOException {
         String prefix = "/many/1500";
         List<String> before = site.values(prefix);
-        Path file = open("#keys?prefix=" + prefix)
+        Path file = open("#keys")
+                .type("prefix", prefix)
                 .click("Export prefix")
                 .downloaded("keys-*.json", directory.resolve("export.json"));
 
@@ -209,7 +244,7 @@ class ConsoleTest {
         browser.click("Delete prefix")
                 .type("confirmation", prefix + Browser.ENTER)
                 .sees("Deleted 1,001 keys");
-        browser.click("Import").type("file", file.toString()).click("Import").sees("Imported 1,000 keys");
+        review(file).sees("1,000 new, 0 different").click("Import").sees("Imported 1,000 keys");
         assertThat(site.values(prefix)).isEqualTo(before);
 
         Path ofEtcdctl = Files.writeString(
@@ -217,8 +252,24 @@ class ConsoleTest {
                 "\uFEFF" + site.ctl("get --prefix -w json " + prefix + "00"),
                 StandardCharsets.UTF_16LE);
         Path other = Files.writeString(directory.resolve("other.json"), "{\"kvs\":[{\"key\":\"a b\"}]}");
-        browser.click("Import").type("file", other.toString()).click("Import").sees("other.json is not", "entry 1");
-        browser.type("file", ofEtcdctl.toString()).click("Import").sees("skipped 10");
+        review(other).sees("other.json is not", "entry 1").click("Cancel");
+        site.put(prefix + "000", "changed");
+        review(ofEtcdctl).sees("0 new, 1 different, 9 unchanged", "- changed", "+ v500000").picture("import");
+        browser.click("Import").sees("Imported 0 keys, skipped 10");
+        review(ofEtcdctl).clickAt("//input[@name='replace']").click("Import").sees("Imported 1 key,");
+
+        Path keysOnly = Files.writeString(
+                directory.resolve("keys.json"), site.ctl("get --prefix --keys-only --limit=3 -w json " + prefix));
+        review(keysOnly)
+                .sees("--keys-only", "3 of 1,000 keys")
+                .click("Import it anyway")
+                .click("Import")
+                .sees("Imported 0 keys, skipped 3");
+        assertThat(site.values(prefix)).isEqualTo(before);
+    }
+
+    private static Browser review(Path file) {
+        return browser.click("Import").type("file", file.toString()).click("Review");
     }
 
     @Test
@@ -230,19 +281,26 @@ class ConsoleTest {
         browser.sees("2 events", "/live/worker-1", "ready").picture("watch");
         assertThat(browser.text()).doesNotContain("hidden");
 
-        browser.click("Leases").seesPattern("5\\d\\d s\\s+600 s").click(lease).sees("Keys: 1", "/live/worker-1");
-        site.ctl("lease revoke " + lease);
-        browser.sees("ended").click("/live/worker-1").sees("deleted", secured ? "LeaseRevoke" : "–");
+        browser.click("Leases").seesPattern("/live/worker-1\\s+5\\d\\d s\\s+600 s").picture("leases");
+        browser.type("search", "nothing" + Browser.ENTER).sees("No leases");
+        browser.type("search", lease + Browser.ENTER).sees("1 lease");
+        browser.type("search", "worker" + Browser.ENTER)
+                .click(lease)
+                .click("Revoke")
+                .sees("This deletes 1 key")
+                .type("confirmation", "revoke" + Browser.ENTER)
+                .sees("ended");
+        open("#keys?key=/live/worker-1").sees("deleted", "LeaseRevoke");
     }
 
     @Test
-    void shouldPlotCompactAndDefragment() {
+    void shouldCompactAndDefragment() {
         long revision = site.put("/cluster", "1");
         open("#cluster")
-                .sees("leader", "no alarms", "Mean latency")
+                .sees("leader", "no alarms", "Healthy")
                 .click("Compact")
                 .type("confirmation", "compact" + Browser.ENTER)
-                .sees("compacted at " + revision);
+                .sees(String.format(Locale.ROOT, "compacted at %,d", revision));
         browser.click("Defragment")
                 .sees("to confirm")
                 .type(
@@ -293,18 +351,19 @@ class ConsoleTest {
         assertThat(site.ctl("user get ada")).contains("reader");
 
         if (secured) {
-            logIn(browser.click("Log out"), "ada", "pass")
-                    .sees("permission denied")
-                    .click("Keys")
-                    .click("/app/")
-                    .click("color")
-                    .sees("green");
-            browser.click("Edit").click("Save").sees("permission denied");
-            for (String view :
-                    List.of("#keys?search=1000000&key=/many/1000000", "#usage", "#audit", "#watch?prefix=")) {
-                assertThat(open(view).sees("permission denied").text()).doesNotContain("/many/");
+            open("#usage?prefix=/app/").click("New quota").type("max_keys", "7" + Browser.ENTER).sees("1 of 7");
+            logIn(browser.click("Log out"), "ada", "pass").sees("You may read", "1 of 7").picture("tenant");
+            assertThat(browser.textOf("nav")).contains("Keys", "Leases").doesNotContain("Audit", "Users", "Clients");
+            assertThat(browser.click("Keys").click("color").sees("green").text())
+                    .doesNotContain("Edit", "Import", "denied");
+            for (String view : List.of("#audit", "#leases", "#deleted", "#cluster")) {
+                assertThat(open(view).sees("As of").text()).doesNotContain("denied", "Compact");
+            }
+            for (String view : List.of("#keys?key=/many/1000000", "#usage?prefix=/", "#deleted?prefix=/", "#leases?prefix=/", "#watch?prefix=/")) {
+                assertThat(open(view).sees("permission denied").text()).doesNotContain("v0", "1,000,000");
             }
             logIn(browser.click("Log out"), "root", "secret").sees("root at");
+            open("#usage").click("Remove").click("Remove").sees("No quotas");
         }
     }
 }

@@ -43,12 +43,18 @@ public final class ConsoleHandler implements HttpHandler {
             "cairn/quota/list",
             "cairn/audit",
             "cairn/identity",
-            "cairn/overview");
+            "cairn/overview",
+            "cairn/diagnose",
+            "cairn/timeline",
+            "cairn/clients",
+            "cairn/events");
 
     /** No call that takes an address is among them, so nothing typed in the page is dialled. */
     private static final Set<String> WRITES = Set.of(
             "kv/txn",
             "kv/compaction",
+            "lease/revoke",
+            "maintenance/alarm",
             "maintenance/defragment",
             "maintenance/transfer-leadership",
             "cairn/quota/set",
@@ -71,6 +77,8 @@ public final class ConsoleHandler implements HttpHandler {
             "text/css; charset=utf-8",
             "json",
             "application/json",
+            "md",
+            "text/markdown; charset=utf-8",
             "svg",
             "image/svg+xml");
 

@@ -3,17 +3,26 @@
 
 const TOKEN = "cairn.token";
 const NEEDS_LOGIN = /^etcdserver: (invalid auth token|user name is empty|revision of auth store is old)/;
+const NEEDS_QUORUM = /timed out|no leader|leader changed|deadline exceeded/;
+
+const TIMEOUT_MILLIS = 30_000;
+
+/** These take as long as the store is large. */
+const LONG_CALLS = ["cairn/usage", "maintenance/defragment"];
+const LONG_TIMEOUT_MILLIS = 3_600_000;
 
 export const hasToken = () => sessionStorage.getItem(TOKEN) !== null;
 export const logOut = () => sessionStorage.removeItem(TOKEN);
 
-/** `logIn` asks the user, and resolves when there is a new token. */
-export const session = { logIn: null };
+/**
+ * `logIn` asks the user, and resolves when there is a new token. `trouble` is the worst finding of the diagnosis, if
+ * that is critical.
+ */
+export const session = { logIn: null, trouble: undefined };
 
 export async function authenticate(name, password) {
   logOut();
-  const response = await post("auth/authenticate", { name, password });
-  sessionStorage.setItem(TOKEN, (await response.json()).token);
+  sessionStorage.setItem(TOKEN, (await exchange("auth/authenticate", { name, password })).token);
 }
 
 async function post(path, request, signal) {
@@ -23,20 +32,34 @@ async function post(path, request, signal) {
     return response;
   }
   const isJson = response.headers.get("content-type")?.includes("json");
-  throw new Error(isJson ? (await response.json()).message : await response.text());
+  const message = isJson ? (await response.json()).message : await response.text();
+  throw new Error(session.trouble && NEEDS_QUORUM.test(message) ? `${session.trouble} (${message})` : message);
 }
 
-/** A call that was refused for its token has changed nothing, so it is repeated after a login. */
-export async function call(path, request = {}, signal) {
-  const response = await post(path, request, signal).catch(async (error) => {
-    if (!NEEDS_LOGIN.test(error.message)) {
-      throw error;
-    }
-    await session.logIn();
-    return post(path, request, signal);
-  });
-  return response.json();
+async function exchange(path, request, signal) {
+  const timeout = AbortSignal.timeout(LONG_CALLS.includes(path) ? LONG_TIMEOUT_MILLIS : TIMEOUT_MILLIS);
+  try {
+    return await (await post(path, request, signal ? AbortSignal.any([signal, timeout]) : timeout)).json();
+  } catch (error) {
+    // fetch() reports all failures of the network as TypeError.
+    const isSilence = error.name === "TimeoutError" || error instanceof TypeError;
+    throw isSilence ? new Error("This member does not answer.", { cause: error }) : error;
+  }
 }
+
+/** Runs `otherwise` if the call fails for its token. */
+const unlessRefused = (response, otherwise) =>
+  response.catch((error) => (NEEDS_LOGIN.test(error.message) ? otherwise() : Promise.reject(error)));
+
+/** Null if the user has to log in. */
+export const identify = (signal) => unlessRefused(exchange("cairn/identity", {}, signal), () => null);
+
+/** A call that was refused for its token has changed nothing, so it is repeated after a login. */
+export const call = (path, request = {}, signal) =>
+  unlessRefused(exchange(path, request, signal), async () => {
+    await session.logIn();
+    return exchange(path, request, signal);
+  });
 
 export async function* stream(path, request, signal) {
   const reader = (await post(path, request, signal)).body.pipeThrough(new TextDecoderStream()).getReader();

@@ -1,22 +1,27 @@
 // Shows the view that the address names, such as #keys?prefix=/a/. A view is a module whose function show() takes the
-// parameters, a signal that aborts when the user leaves, and the user's name. It returns the content.
+// parameters and a signal that aborts when the user leaves. It returns the content.
 
-import { authenticate, call, hasToken, logOut, session } from "./api.js";
-import { ask, button, data, field, fill, problem, refresh } from "./dom.js";
+import { authenticate, hasToken, identify, logOut, session } from "./api.js";
+import { ask, badge, bar, button, card, data, field, fill, form, h, muted, problem, refresh, repeated } from "./dom.js";
 import { writable } from "./settings.js";
+import { diagnose, followStatus } from "./status.js";
+import * as user from "./user.js";
+
+const REFRESH_MILLIS = 2000;
 
 const main = document.querySelector("main");
 const tabs = [...document.querySelectorAll("nav a")];
 let leaving = new AbortController();
 let login;
 
+const loginFields = () => [
+  field("User", "name", { required: true, autocomplete: "username" }),
+  field("Password", "password", { type: "password", autocomplete: "current-password" }),
+];
+
 session.logIn = async () => {
-  const fields = [
-    field("User", "name", { required: true, autocomplete: "username" }),
-    field("Password", "password", { type: "password", autocomplete: "current-password" }),
-  ];
   // Calls that fail together share one dialog.
-  login ??= ask("Log in", "Log in", fields, ({ name, password }) => authenticate(name, password));
+  login ??= ask("Log in", "Log in", loginFields(), ({ name, password }) => authenticate(name, password));
   await login;
   login = null;
 };
@@ -25,37 +30,80 @@ async function route() {
   leaving.abort();
   main.ariaBusy = "true";
   const { signal } = (leaving = new AbortController());
-  const [name] = location.hash.split("?");
-  const current = tabs.find((tab) => tab.hash === name) ?? tabs[0];
-  tabs.forEach((tab) => (tab.ariaCurrent = tab === current ? "page" : null));
-  const parameters = Object.fromEntries(new URLSearchParams(location.hash.slice(name.length)));
-  const content = await load(current, parameters, signal).catch((error) => [
-    problem(error),
-    button("Try again", refresh),
-  ]);
+  const content = await load(signal).catch((error) => [problem(error), button("Try again", refresh)]);
   if (!signal.aborted) {
     main.ariaBusy = "false";
     fill(main, content).focus({ preventScroll: true });
   }
 }
 
-async function load(tab, parameters, signal) {
-  const [view, { user, member }] = await Promise.all([import(`./${tab.hash.slice(1)}.js`), call("cairn/identity")]);
-  document.title = `${tab.textContent} · ${member} · Cairn`;
+async function load(signal) {
+  const identity = await identify(signal);
+  user.setIdentity(identity);
+  showIdentity(identity);
+  tabs.forEach((tab) => (tab.hidden = !user[tab.dataset.needs]()));
+  if (!identity) {
+    setTitle("Log in");
+    return loginPage(signal);
+  }
+  const [name] = location.hash.split("?");
+  const home = user.isRoot() || !user.readsKeys() ? "#cluster" : "#keys";
+  const offered = (hash) => tabs.find((tab) => tab.hash === hash && !tab.hidden);
+  const current = offered(name) ?? offered(home);
+  tabs.forEach((tab) => (tab.ariaCurrent = tab === current ? "page" : null));
+  setTitle(current.textContent.trim(), identity.member);
+  const query = current.hash === name ? location.hash.slice(name.length) : "";
+  const view = await import(`./${current.hash.slice(1)}.js`);
+  return view.show(Object.fromEntries(new URLSearchParams(query)), signal);
+}
+
+function setTitle(title, member) {
+  document.querySelector("h1").textContent = title;
+  document.title = [title, member, "Cairn"].filter(Boolean).join(" · ");
+}
+
+function showIdentity(identity) {
   const leave = () => {
     logOut();
     location.reload();
   };
   fill(
     document.getElementById("identity"),
-    user && [data(user), " at "],
-    data(member),
-    !writable && " · read-only",
-    " ",
-    hasToken() && button("Log out", leave),
+    identity && h("span", {}, identity.user && [data(identity.user), " at "], data(identity.member)),
+    !writable && badge("neutral", "read-only"),
+    identity && hasToken() && button("Log out", leave),
   );
-  return view.show(parameters, signal, user);
 }
 
+/** A login needs a quorum, so this page shows what the diagnosis tells anyone. */
+async function loginPage(signal) {
+  const { findings } = await import("./findings.js");
+  const failure = h("div");
+  const logIn = async ({ name, password }) => {
+    await authenticate(name, password);
+    refresh();
+  };
+  const layout = (submit) => [loginFields(), failure, bar(submit)];
+  const describe = (diagnosis) => [
+    !diagnosis.leader && muted("Nobody can log in until the cluster has a leader."),
+    findings(diagnosis),
+  ];
+  return h(
+    "div",
+    { className: "login" },
+    card(
+      null,
+      form("Log in", layout, logIn, (error) => fill(failure, problem(error))),
+    ),
+    h(
+      "div",
+      {},
+      repeated(REFRESH_MILLIS, signal, async () => describe(await diagnose())),
+    ),
+  );
+}
+
+document.getElementById("refresh").onclick = refresh;
 addEventListener("hashchange", route);
+followStatus();
 route();

@@ -1,17 +1,17 @@
 // The difference of two texts, by lines.
 
-import { count, data, h, muted } from "./dom.js";
+import { data, h, muted } from "./dom.js";
+import { count } from "./format.js";
 
 /** Beyond this size of the table of common lengths, everything between the common start and end counts as changed. */
 const CELLS_MAX = 4_000_000;
 const CONTEXT_LINES = 3;
 const SHOWN_LINES_MAX = 5000;
 
+const linesOf = (text) => (text ? text.split("\n") : []);
+
 export function difference(before, after) {
-  if (before === after) {
-    return muted("The values read the same.");
-  }
-  const lines = edits(before.split("\n"), after.split("\n"));
+  const lines = edits(linesOf(before), linesOf(after));
   const isNear = (i) =>
     lines.slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1).some((line) => line[0] !== " ");
   const shown = lines.flatMap((line, i) => (isNear(i) ? [line] : isNear(i - 1) ? ["…"] : []));
@@ -26,7 +26,7 @@ export function difference(before, after) {
 }
 
 /** The lines of both, each after "-", "+" or a blank. */
-function edits(before, after) {
+export function edits(before, after) {
   const shorter = Math.min(before.length, after.length);
   let start = 0;
   let end = 0;

@@ -1,8 +1,10 @@
 // Elements that all views use. Strings only ever become text nodes.
 
-import { keyText } from "./bytes.js";
+import { decode, keyText } from "./bytes.js";
+import { count } from "./format.js";
 
 const NOTICE_MILLIS = 8000;
+const LISTED_KEYS = 10;
 let noticeTimer;
 
 const present = (children) => children.flat(Infinity).filter((child) => child || child === 0);
@@ -41,14 +43,43 @@ export function data(text = "") {
   return element;
 }
 
-export const count = (number = 0) => Number(number).toLocaleString("en", { maximumFractionDigits: 1 });
-export const hexId = (id) => BigInt.asUintN(64, BigInt(id)).toString(16);
-export const time = (millis) => new Date(Number(millis)).toLocaleString("sv");
+/** As data(), for sentences of the server's that may quote names. */
+export const prose = (text) => Object.assign(data(text), { className: "prose" });
 
-export function size(bytes = 0) {
-  const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
-  return `${count(bytes / 1000 ** power)} ${["B", "kB", "MB", "GB", "TB"][power]}`;
+/** `level` is good, warning, bad or neutral. */
+export const badge = (level, text) => h("span", { className: `badge ${level}` }, text);
+
+/** The title may be a list: the name, and what stands to its right. */
+export function card(title, ...children) {
+  const [name, ...others] = [title].flat();
+  return h("section", { className: "card" }, name && heading(h("span", {}, name), others), children);
 }
+
+/** Turns yellow and red as it fills, unless a class is given. */
+export function meter(value = 0, max = 0, label, className) {
+  const share = value / max || 0;
+  className ??= share >= 0.95 ? "bad" : share >= 0.8 ? "warning" : "share";
+  return h("progress", { value: Math.min(1, share), ariaLabel: label, className });
+}
+
+/** The first of some keys in Base64. */
+export const keyList = (keys, total = keys.length) =>
+  h(
+    "ul",
+    {},
+    keys.slice(0, LISTED_KEYS).map((key) => h("li", {}, keyName(decode(key)))),
+    total > LISTED_KEYS && h("li", { className: "muted" }, `and ${count(total - LISTED_KEYS)} more`),
+  );
+
+/** Keeps the form around it from being sent until the user accepts. Nothing if there are no texts. */
+export const warnings = (texts, acceptance) =>
+  texts.length > 0 &&
+  h(
+    "div",
+    { className: "callout", role: "alert" },
+    texts.map((text) => h("p", {}, prose(text))),
+    h("label", {}, h("input", { type: "checkbox", required: true }), " ", acceptance),
+  );
 
 export function notify(text, className = "") {
   const notice = Object.assign(document.getElementById("notice"), { textContent: text, className });
@@ -98,7 +129,7 @@ export const choice = (label, name, options, chosen) =>
     ),
   );
 
-function form(verb, layout, action, onError) {
+export function form(verb, layout, action, onError) {
   const submit = h("button", { type: "submit" }, verb);
   const onsubmit = (event) => {
     event.preventDefault();
@@ -115,7 +146,10 @@ export const filter = (view, verb, ...fields) =>
     (values) => go(view, values),
   );
 
-/** A dialog that stays open, with its input, while the action fails. Resolves to whether the action was done. */
+/**
+ * A dialog that stays open, with its input, while the action fails or returns false. Resolves to whether the action was
+ * done. Without a verb it only shows the content.
+ */
 export function ask(title, verb, content, action) {
   const failure = h("div");
   const layout = (submit) => [
@@ -123,13 +157,15 @@ export function ask(title, verb, content, action) {
     content,
     failure,
     bar(
-      submit,
-      button("Cancel", () => dialog.close()),
+      verb && submit,
+      button(verb ? "Cancel" : "Close", () => dialog.close()),
     ),
   ];
   const act = async (values) => {
-    await action(values);
-    dialog.close("done");
+    fill(failure);
+    if ((await action(values)) !== false) {
+      dialog.close("done");
+    }
   };
   const dialog = h(
     "dialog",
@@ -149,10 +185,12 @@ export function ask(title, verb, content, action) {
 /** As ask(); afterwards the view is loaded again. The action may return a text for the user. */
 export async function change(title, verb, content, action) {
   let result;
-  if (await ask(title, verb, content, async (values) => (result = await action(values)))) {
+  const isDone = await ask(title, verb, content, async (values) => (result = await action(values)));
+  if (isDone) {
     notify(typeof result === "string" ? result : `${title}: done.`);
     refresh();
   }
+  return isDone;
 }
 
 /** As change(), but the user has to type a word first. */
@@ -189,30 +227,54 @@ export function table(titles, rows, empty = "None.") {
     : muted(empty);
 }
 
+/** Notes the time, from which the age of the view follows. */
+function loaded(place, content) {
+  fill(place, content).dataset.loaded = Date.now();
+}
+
 /** A place for content that is being loaded. It shows a failure instead. */
 export function pending(load) {
   const place = h("div", {}, muted("Loading…"));
   load().then(
-    (content) => fill(place, content),
+    (content) => loaded(place, content),
     (error) => fill(place, problem(error)),
   );
   return place;
 }
 
-/** As pending(), and loads again after each pause, but not while the page is hidden or the user works in it. */
+/**
+ * As pending(), and loads again after each pause, but not while the page is hidden or the user works in it. A failure
+ * appears above the last content.
+ */
 export function repeated(pauseMillis, signal, load) {
-  const place = pending(load);
-  const again = async () => {
+  const failure = h("div");
+  const place = h("div", {}, muted("Loading…"));
+  const isInUse = () =>
+    document.querySelector("dialog") ||
+    place.querySelector(":focus-visible, :active") ||
+    (!getSelection().isCollapsed && place.contains(getSelection().anchorNode));
+  const again = async (isFirst) => {
     if (signal.aborted) {
       return;
     }
-    if (!document.hidden && !place.contains(document.activeElement) && !document.querySelector("dialog")) {
-      fill(place, await load().catch(problem));
+    if (isFirst || !(document.hidden || isInUse())) {
+      try {
+        const content = await load();
+        const offsets = Array.from(place.querySelectorAll(".scroll"), (each) => each.scrollLeft);
+        loaded(place, content);
+        place.querySelectorAll(".scroll").forEach((each, i) => (each.scrollLeft = offsets[i] ?? 0));
+        fill(failure);
+      } catch (error) {
+        fill(failure, problem(error));
+        if (!place.dataset.loaded) {
+          fill(place);
+        }
+      }
     }
     setTimeout(again, pauseMillis);
   };
-  setTimeout(again, pauseMillis);
-  return place;
+  again(true);
+  return [failure, place];
 }
 
 export function download(name, parts) {

@@ -2,7 +2,10 @@
 
 import { call } from "./api.js";
 import { decode, fromText, hex, keyText, parseKey, prefixRange, toText } from "./bytes.js";
-import { change, checkbox, count, field, guardedChange, h, keyName, muted } from "./dom.js";
+import { ask, change, checkbox, field, guardedChange, h, keyList, keyName, muted, warnings } from "./dom.js";
+import { counted } from "./format.js";
+import { jsonFault } from "./json.js";
+import { comparison } from "./value.js";
 
 const PREVIEW_KEYS = 10;
 
@@ -39,28 +42,34 @@ function parseHex(text) {
   return parseKey(digits.replace(/../g, "%$&"));
 }
 
+/** The second step of each write: the difference, and whether JSON would break. Resolves to whether it was written. */
+async function review(title, verb, key, seen, value) {
+  const before = decode(seen?.value);
+  const fault = jsonFault(toText(value) ?? value, toText(before));
+  const content = [
+    keyName(key),
+    (seen || value) && (await comparison(key, before, value)),
+    warnings(fault ? [`This is not valid JSON: ${fault}`] : [], "Save it anyway"),
+  ];
+  return change(title, verb, content, () => put(key, seen, value));
+}
+
 export function createKey(prefix) {
   const { fields, read } = editor("");
-  return change(
-    "New key",
-    "Create",
-    [field("Key", "key", { value: keyText(prefix), required: true }), fields],
-    (values) => put(parseKey(values.key), undefined, read(values)),
+  return ask("New key", "Review", [field("Key", "key", { value: keyText(prefix), required: true }), fields], (values) =>
+    review("New key", "Create", parseKey(values.key), undefined, read(values)),
   );
 }
 
 export function editKey(key, seen) {
   const { fields, read } = editor(decode(seen.value));
-  return change("Edit key", "Save", [keyName(key), fields], (values) => put(key, seen, read(values)));
+  return ask("Edit key", "Review", [keyName(key), fields], (values) =>
+    review("Edit key", "Save", key, seen, read(values)),
+  );
 }
 
 export const restoreKey = (key, seen, revision, value) =>
-  change(
-    `Restore revision ${revision}`,
-    "Restore",
-    [keyName(key), muted("Its value is written as a new revision.")],
-    () => put(key, seen, value),
-  );
+  review(`Restore revision ${revision}`, "Restore", key, seen, value);
 
 export const deleteKey = (key, seen) =>
   change("Delete key", "Delete", keyName(key), () =>
@@ -73,14 +82,15 @@ export async function deletePrefix(prefix) {
   if (!found.count) {
     throw new Error("No key has this prefix.");
   }
-  const preview = h(
-    "ul",
-    {},
-    found.kvs.map((pair) => h("li", {}, keyName(decode(pair.key)))),
-    found.more && h("li", {}, "…"),
-  );
+  const preview = [
+    keyList(
+      found.kvs.map(({ key }) => key),
+      Number(found.count),
+    ),
+    muted("They can be restored until the next compaction."),
+  ];
   return guardedChange(
-    `Delete ${count(found.count)} keys`,
+    `Delete ${counted(found.count, "key")}`,
     "Delete",
     keyText(prefix) || "all keys",
     preview,
@@ -92,7 +102,7 @@ export async function deletePrefix(prefix) {
       if (!succeeded) {
         throw new Error("Keys have changed since this preview. Nothing was deleted.");
       }
-      return `Deleted ${count(responses[0].response_delete_range.deleted)} keys.`;
+      return `Deleted ${counted(responses[0].response_delete_range.deleted, "key")}.`;
     },
   );
 }

@@ -2,31 +2,38 @@
 
 import { call, get } from "./api.js";
 import { decode } from "./bytes.js";
-import { difference } from "./difference.js";
-import { bar, button, data, fill, h, heading, hexId, keyName, link, muted, pending, size, table, time } from "./dom.js";
+import { bar, button, card, data, fill, h, heading, keyName, link, muted, pending, table } from "./dom.js";
 import { deleteKey, editKey, restoreKey } from "./edit.js";
-import { writable } from "./settings.js";
-import { formsOf, masked, viewer } from "./value.js";
+import { hexId, size, time } from "./format.js";
+import { mayWrite } from "./user.js";
+import { comparison, viewer } from "./value.js";
 
 export async function describe(key) {
   const current = await get(key);
   return [
-    heading(keyName(key)),
-    current
-      ? [
-          muted(
-            `Revision ${current.mod_revision} · version ${current.version} · created at ${current.create_revision}`,
-            current.lease && [" · lease ", link("leases", { id: current.lease }, hexId(current.lease))],
-          ),
-          await viewer(
-            key,
-            decode(current.value),
-            writable && [button("Edit", () => editKey(key, current)), button("Delete", () => deleteKey(key, current))],
-          ),
-        ]
-      : muted("This key does not exist now."),
-    heading("History"),
-    pending(() => history(key, current)),
+    card(
+      keyName(key),
+      current
+        ? [
+            muted(
+              `Revision ${current.mod_revision} · version ${current.version} · created at ${current.create_revision}`,
+              current.lease && [" · lease ", link("leases", { id: current.lease }, hexId(current.lease))],
+            ),
+            await viewer(
+              key,
+              decode(current.value),
+              mayWrite(key) && [
+                button("Edit", () => editKey(key, current)),
+                button("Delete", () => deleteKey(key, current)),
+              ],
+            ),
+          ]
+        : muted("This key does not exist now."),
+    ),
+    card(
+      "History",
+      pending(() => history(key, current)),
+    ),
   ];
 }
 
@@ -46,19 +53,17 @@ async function history(key, current) {
     if (chosen.length !== 2) {
       throw new Error("Select two revisions.");
     }
-    const [before, after] = await Promise.all(
-      chosen.map(async (revision) => (await formsOf(await valueAt(revision)))[0].text()),
-    );
+    const [before, after] = await Promise.all(chosen.map(valueAt));
     fill(
       result,
       heading(`From revision ${chosen[0]} to ${chosen[1]}`),
-      masked(key, () => difference(before, after)),
+      await comparison(key, before, after, true),
     ).focus();
   };
   const view = async (revision) => {
     const value = await valueAt(revision);
     const restore =
-      writable &&
+      mayWrite(key) &&
       revision !== current?.mod_revision &&
       button("Restore", () => restoreKey(key, current, revision, value));
     fill(result, heading(`Revision ${revision}`), await viewer(key, value, restore)).focus();

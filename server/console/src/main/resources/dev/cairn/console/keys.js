@@ -1,80 +1,67 @@
 // The tree of keys and the search. The server sends one page of one level at a time.
 
 import { call } from "./api.js";
-import { decode, keyText, parseKey, prefixOf } from "./bytes.js";
-import {
-  bar,
-  button,
-  checkbox,
-  count,
-  field,
-  fill,
-  filter,
-  h,
-  keyName,
-  link,
-  muted,
-  pending,
-  problem,
-  size,
-} from "./dom.js";
-import { writable } from "./settings.js";
+import { decode, keyText, parseKey, prefixRange } from "./bytes.js";
+import { bar, button, card, checkbox, field, fill, filter, h, keyName, link, muted, pending, problem } from "./dom.js";
+import { count, counted, size } from "./format.js";
+import { search } from "./search.js";
+import { homePrefix, mayWrite, ownPrefixes, prefixField, readsPrefixes } from "./user.js";
 
-/** Each takes the server a fifth of a second at most. */
 const SEARCH_CALLS_MAX = 25;
 
 /** Folders stay open when the view is loaded again. */
 const opened = new Set();
 
-export function show(parameters, signal, user) {
-  const { prefix = "", separator = "/", search = "", values, key } = parameters;
-  const detail = h("section", { ariaLabel: "Key", tabIndex: -1 });
+export function show(parameters, signal) {
+  const { separator = "/", search: text = "", values, key } = parameters;
+  const prefix = parameters.prefix || homePrefix();
+  const detail = h(
+    "section",
+    { ariaLabel: "Key", tabIndex: -1 },
+    h("p", { className: "placeholder" }, "Select a key to see its value and history."),
+  );
   const select = (bytes) =>
     fill(
       detail,
       pending(async () => (await import("./key.js")).describe(bytes)),
     );
-  const tree = new Tree(parameters, parseKey(separator), select, signal);
-  const root = parseKey(prefix);
-  const first = async () => {
-    try {
-      const items = await (search
-        ? tree.search({ prefix: btoa(root), text: btoa(parseKey(search)), in_values: !!values })
-        : tree.level(root));
-      performance.mark("keys-shown");
-      return h("ul", { className: "tree" }, items);
-    } catch (error) {
-      return [problem(error), user && (await readablePrefixes(user))];
-    }
-  };
   if (key) {
     select(parseKey(key));
   }
-  const action = (label, module, name) => button(label, async () => (await import(module))[name](root));
-  return [
-    filter(
-      "keys",
-      "Show",
-      field("Prefix", "prefix", { value: prefix }),
-      field("Separator", "separator", { value: separator, size: 2 }),
-      field("Search", "search", { value: search }),
-      checkbox("in values too", "values", !!values),
-    ),
-    bar(
-      writable && [
-        action("New key", "./edit.js", "createKey"),
-        action("Delete prefix", "./edit.js", "deletePrefix"),
-        action("Import", "./transfer.js", "importKeys"),
-      ],
-      action("Export prefix", "./transfer.js", "exportKeys"),
-    ),
-    h("div", { className: "split" }, pending(first), detail),
-  ];
+  if (!readsPrefixes()) {
+    return [ownPrefixes("keys"), detail];
+  }
+  const tree = new Tree(parameters, parseKey(separator), select, signal);
+  const first = async () => {
+    const root = parseKey(prefix);
+    const items = await (text
+      ? tree.search({ prefix: btoa(root), text: btoa(parseKey(text)), in_values: !!values })
+      : tree.level(root));
+    performance.mark("keys-shown");
+    return h("ul", { className: "tree" }, items);
+  };
+  const fields = filter(
+    "keys",
+    "Show",
+    prefixField(prefix),
+    field("Separator", "separator", { value: separator, size: 2 }),
+    field("Search", "search", { value: text }),
+    checkbox("in values too", "values", !!values),
+  );
+  // The prefix as typed, whether or not the tree shows it yet.
+  const typed = () => parseKey(fields.elements.prefix.value || homePrefix());
+  const action = (label, module, name) => button(label, async () => (await import(module))[name](typed()));
+  const actions = bar(
+    mayWrite() && [action("New key", "./edit.js", "createKey"), action("Import", "./transfer.js", "importKeys")],
+    action("Export prefix", "./transfer.js", "exportKeys"),
+    mayWrite() && action("Delete prefix", "./edit.js", "deletePrefix"),
+  );
+  return [ownPrefixes("keys"), fields, h("div", { className: "split" }, card(null, actions, pending(first)), detail)];
 }
 
 class Tree {
   constructor(parameters, separator, select, signal) {
-    Object.assign(this, { parameters, separator, select, signal });
+    Object.assign(this, { parameters, separator, select, signal, counting: Promise.resolve() });
   }
 
   async level(prefix, from) {
@@ -84,7 +71,7 @@ class Tree {
       this.signal,
     );
     const items = entries.map((entry) =>
-      entry.folder ? this.folder(decode(entry.key), prefix, entries.length === 1) : this.leaf(entry, prefix),
+      entry.folder ? this.folder(entry, prefix, entries.length === 1) : this.leaf(entry, prefix),
     );
     return [
       items.length ? items : h("li", {}, muted("No keys.")),
@@ -93,22 +80,32 @@ class Tree {
   }
 
   async search(request, examined = 0) {
-    let page = { next: request.from };
-    let calls = 0;
-    do {
-      page = await call("cairn/search", { ...request, from: page.next }, this.signal);
-      examined += Number(page.examined ?? 0);
-    } while (page.next && !page.entries && ++calls < SEARCH_CALLS_MAX);
-    const progress = `${count(examined)} keys searched`;
+    const page = await search(request, 1, SEARCH_CALLS_MAX, this.signal);
+    examined += page.examined;
+    const progress = `${counted(examined, "key")} searched`;
     return [
-      page.entries?.map((entry) => this.leaf(entry, "")),
+      page.entries.map((entry) => this.leaf(entry, "")),
       page.next
         ? more(`${progress}; continue`, () => this.search({ ...request, from: page.next }, examined))
         : h("li", {}, muted(`All ${progress}.`)),
     ];
   }
 
-  folder(key, parent, isOnlyEntry) {
+  /** The server counts only small folders. The others are counted afterwards, one at a time. */
+  keyCount(entry) {
+    const label = h("small", {}, entry.more_keys ? `${count(entry.keys)}+ keys` : counted(entry.keys, "key"));
+    if (entry.more_keys) {
+      const request = { ...prefixRange(decode(entry.key)), count_only: true, serializable: true };
+      this.counting = this.counting
+        .then(async () => fill(label, counted((await call("kv/range", request, this.signal)).count, "key")))
+        // The lower bound stays.
+        .catch(() => {});
+    }
+    return label;
+  }
+
+  folder(entry, parent, isOnlyEntry) {
+    const key = decode(entry.key);
     const children = h("ul");
     const ontoggle = async ({ target }) => {
       if (target.open) {
@@ -119,7 +116,16 @@ class Tree {
       }
     };
     const open = opened.has(key) || (isOnlyEntry && !parent) || parseKey(this.parameters.key ?? "").startsWith(key);
-    return h("li", {}, h("details", { open, ontoggle }, h("summary", {}, keyName(key.slice(parent.length))), children));
+    return h(
+      "li",
+      {},
+      h(
+        "details",
+        { open, ontoggle },
+        h("summary", {}, keyName(key.slice(parent.length)), this.keyCount(entry)),
+        children,
+      ),
+    );
   }
 
   leaf(entry, parent) {
@@ -158,15 +164,4 @@ function more(label, load) {
     }),
   );
   return item;
-}
-
-async function readablePrefixes(name) {
-  const { roles = [] } = await call("auth/user/get", { name });
-  const granted = await Promise.all(roles.map((role) => call("auth/role/get", { role })));
-  const readable = granted.flatMap((role) => role.perm ?? []).filter((permission) => permission.permType !== "WRITE");
-  const item = (permission) => {
-    const text = keyText(prefixOf(permission) ?? decode(permission.key));
-    return h("li", {}, link("keys", prefixOf(permission) === null ? { key: text } : { prefix: text }, text));
-  };
-  return readable.length > 0 && [muted("Your roles may read:"), h("ul", {}, readable.map(item))];
 }

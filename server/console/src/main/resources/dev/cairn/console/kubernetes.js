@@ -36,7 +36,7 @@ export function decodeObject(value) {
     const { 1: apiVersion, 2: kind } = Object.fromEntries(fields(envelope[1]));
     const [version, group = "core"] = apiVersion.split("/").reverse();
     const name = group === "internal.apiserver.k8s.io" ? "apiserverinternal" : group.split(".")[0];
-    return { apiVersion, kind, ...message(envelope[2], `${name}.${version}.${kind}`) };
+    return { apiVersion, kind, ...decodeMessage(envelope[2], `${name}.${version}.${kind}`) };
   } catch {
     return null;
   }
@@ -69,34 +69,34 @@ function* fields(bytes) {
   }
 }
 
-function message(bytes, type) {
+function decodeMessage(bytes, type) {
   const known = (types[type] ?? "1:metadata:meta.v1.ObjectMeta").split(" ").map((field) => field.split(":"));
   const object = Object.create(null);
   for (const [number, content] of fields(bytes)) {
-    const [, name, declared] = known.find(([each]) => Number(each) === number) ?? [, `#${number}`, "*string"];
+    const [, name, declared] = known.find(([each]) => Number(each) === number) ?? [number, `#${number}`, "*string"];
     const element = declared.replace(/^[*%]/, "").replace(/^(?=[A-Z])/, type.replace(/\w+$/, ""));
     if (declared[0] === "*") {
-      (object[name] ??= []).push(value(content, element));
+      (object[name] ??= []).push(decodeField(content, element));
     } else if (declared[0] === "%") {
       const { 1: key = "", 2: entry = "" } = Object.fromEntries(fields(content));
-      (object[name] ??= Object.create(null))[text(key)] = value(entry, element);
+      (object[name] ??= Object.create(null))[text(key)] = decodeField(entry, element);
     } else if (name === "" && element in types) {
-      Object.assign(object, value(content, element));
+      Object.assign(object, decodeField(content, element));
     } else if (content !== "" || element !== "string") {
-      object[name] = value(content, element);
+      object[name] = decodeField(content, element);
     }
   }
   return object;
 }
 
-function value(content, type) {
+function decodeField(content, type) {
   if (typeof content === "bigint") {
     return type === "bool" ? content !== 0n : Number.isSafeInteger(Number(content)) ? Number(content) : String(content);
   }
   if (type === "string" || type === "bytes") {
     return type === "string" ? text(content) : btoa(content);
   }
-  const decoded = message(content, type);
+  const decoded = decodeMessage(content, type);
   if (/\.(Extra|Attestation)Value$/.test(type)) {
     return decoded.items;
   }

@@ -3,44 +3,53 @@
 import { call } from "./api.js";
 import { decode, keyText, parseKey } from "./bytes.js";
 import {
-  bar,
+  badge,
   button,
+  card,
   change,
   choice,
-  count,
   field,
   filter,
   h,
-  heading,
   keyName,
   link,
+  meter,
   muted,
   pending,
-  size,
   table,
 } from "./dom.js";
-import { writable } from "./settings.js";
+import { count, size } from "./format.js";
+import { homePrefix, mayAdminister, ownPrefixes, prefixField } from "./user.js";
 
 const LIMITS = {
   max_keys: "Refuse more keys than",
   max_bytes: "Refuse more bytes than",
+  max_history_bytes: "Refuse more bytes of history than (without this, rewrites can fill the store)",
   soft_keys: "Warn of more keys than",
   soft_bytes: "Warn of more bytes than",
 };
 
-export function show({ prefix = "", separator = "/", depth = 1, order = "bytes" }, signal) {
+export function show(parameters, signal) {
+  const { separator = "/", depth = 1, order = "bytes" } = parameters;
+  const prefix = parameters.prefix || homePrefix();
   return [
+    ownPrefixes("usage"),
     filter(
       "usage",
       "Count",
-      field("Prefix", "prefix", { value: prefix }),
+      prefixField(prefix),
       field("Separator", "separator", { value: separator, size: 2, required: true }),
       field("Depth", "depth", { type: "number", min: 1, value: depth, required: true }),
       choice("Order", "order", ["bytes", "keys", "writes", "reads"], order),
     ),
-    pending(() => usage({ prefix, separator, depth, order }, signal)),
-    heading("Quotas"),
-    pending(() => quotas(parseKey(prefix))),
+    card(
+      "Space and load",
+      pending(() => usage({ prefix, separator, depth, order }, signal)),
+    ),
+    card(
+      ["Quotas", mayAdminister() && button("New quota", () => set({ prefix: btoa(parseKey(prefix)) }))],
+      pending(quotaTable),
+    ),
   ];
 }
 
@@ -67,7 +76,7 @@ async function usage(parameters, signal) {
     group.prefix
       ? link("usage", { ...parameters, prefix: keyText(decode(group.prefix)) }, keyName(decode(group.prefix)))
       : "(no separator)",
-    h("progress", { value: space(group), max: space(total) || 1, ariaLabel: "Share of the space" }),
+    meter(space(group), space(total), "Share of the space", "share"),
     ...figures(group),
   ];
   return [
@@ -82,23 +91,26 @@ async function usage(parameters, signal) {
   ];
 }
 
-async function quotas(prefix) {
+async function quotaTable() {
   const { quotas = [] } = await call("cairn/quota/list");
-  const cells = (format, used = 0, soft, max) => [
-    h("span", { className: Number(used) >= max ? "error" : Number(used) > soft ? "warning" : "" }, format(used)),
-    soft ? format(soft) : "–",
-    max ? format(max) : "–",
+  const cell = (format, used = 0, max, soft) => [
+    h(
+      "div",
+      { className: Number(used) >= max ? "error" : Number(used) > soft ? "warning" : "" },
+      format(used),
+      max && ` of ${format(max)}`,
+    ),
+    max && meter(used, max, "Share of the limit"),
+    soft && h("small", {}, ` warns above ${format(soft)}`),
   ];
-  const row = ({ quota, keys, bytes }) => [
+  const row = ({ quota, keys, bytes, history_bytes }) => [
     quota.prefix ? keyName(decode(quota.prefix)) : "(all keys)",
-    ...cells(count, keys, quota.soft_keys, quota.max_keys),
-    ...cells(size, bytes, quota.soft_bytes, quota.max_bytes),
-    writable && [button("Change", () => set(quota)), button("Remove", () => remove(quota))],
+    cell(count, keys, quota.max_keys, quota.soft_keys),
+    cell(size, bytes, quota.max_bytes, quota.soft_bytes),
+    quota.max_history_bytes ? cell(size, history_bytes, quota.max_history_bytes) : badge("warning", "no limit"),
+    mayAdminister() && [button("Change", () => set(quota)), button("Remove", () => remove(quota))],
   ];
-  return [
-    table(["Prefix", "Keys", "Soft", "Limit", "Bytes", "Soft", "Limit", ""], quotas.map(row), "No quotas."),
-    writable && bar(button("New quota", () => set({ prefix: btoa(prefix) }))),
-  ];
+  return table(["Prefix", "Keys", "Bytes", "History", ""], quotas.map(row), "No quotas.");
 }
 
 function set(quota) {

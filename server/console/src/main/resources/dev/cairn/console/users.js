@@ -5,6 +5,7 @@ import { decode, parseKey, prefixOf, prefixRange } from "./bytes.js";
 import {
   bar,
   button,
+  card,
   change,
   checkbox,
   choice,
@@ -12,7 +13,6 @@ import {
   field,
   guardedChange,
   h,
-  heading,
   keyName,
   link,
   muted,
@@ -20,6 +20,7 @@ import {
   table,
 } from "./dom.js";
 import { writable } from "./settings.js";
+import { userName } from "./user.js";
 
 const nameField = () => field("Name", "name", { required: true });
 const passwordField = () =>
@@ -31,28 +32,24 @@ const action = (title, content, path, fixed) =>
 const deletion = (title, name, path, request) =>
   writable && button(title, () => guardedChange(title, "Delete", name, [], () => call(path, request)));
 
-export async function show({ user, role }, signal, self) {
+export async function show({ user, role }) {
   const [{ users = [] }, { roles = [] }] = await Promise.all([call("auth/user/list"), call("auth/role/list")]);
   const list = (kind, names) =>
     h(
       "ul",
-      {},
+      { className: "tree" },
       names.map((name) => h("li", {}, link("users", { [kind]: name }, data(name)))),
     );
   return [
-    !self && muted("Authentication is off. etcdctl auth enable turns it on."),
+    !userName() && muted("Authentication is off. etcdctl auth enable turns it on."),
     h(
       "div",
       { className: "split" },
       h(
         "div",
         {},
-        heading("Users"),
-        list("user", users),
-        bar(action("New user", () => [nameField(), passwordField()], "auth/user/add")),
-        heading("Roles"),
-        list("role", roles),
-        bar(action("New role", nameField, "auth/role/add")),
+        card(["Users", action("New user", () => [nameField(), passwordField()], "auth/user/add")], list("user", users)),
+        card(["Roles", action("New role", nameField, "auth/role/add")], list("role", roles)),
       ),
       users.includes(user) && pending(() => describeUser(user, roles)),
       roles.includes(role) && pending(() => describeRole(role)),
@@ -66,8 +63,8 @@ async function describeUser(name, allRoles) {
     link("users", { role }, data(role)),
     action("Revoke role", () => data(role), "auth/user/revoke", { name, role }),
   ];
-  return [
-    heading("User ", data(name)),
+  return card(
+    h("span", {}, "User ", data(name)),
     table(["Role", ""], roles.map(row), "No roles."),
     bar(
       action("Grant role", () => choice("Role", "role", [...new Set([...allRoles, "root"])]), "auth/user/grant", {
@@ -76,7 +73,7 @@ async function describeUser(name, allRoles) {
       action("Change password", passwordField, "auth/user/changepw", { name }),
       deletion("Delete user", name, "auth/user/delete", { name }),
     ),
-  ];
+  );
 }
 
 async function describeRole(role) {
@@ -86,14 +83,14 @@ async function describeRole(role) {
     keysOf(range),
     action("Revoke permission", () => keysOf(range), "auth/role/revoke", { role, ...range }),
   ];
-  return [
-    heading("Role ", data(role)),
+  return card(
+    h("span", {}, "Role ", data(role)),
     table(["Permission", "Keys", ""], perm.map(row), "No permissions."),
     bar(
       writable && button("Grant permission", () => grant(role)),
       deletion("Delete role", role, "auth/role/delete", { role }),
     ),
-  ];
+  );
 }
 
 function keysOf(range) {

@@ -1,16 +1,18 @@
 // Shows a value as a Kubernetes object, JSON, text or hex.
 
 import { hex, keyText, toArray, toText } from "./bytes.js";
-import { bar, button, count, data, download, fill, h, muted, notify } from "./dom.js";
+import { difference } from "./difference.js";
+import { bar, button, data, download, fill, h, muted, notify } from "./dom.js";
+import { count } from "./format.js";
+import { indent, isJson, splitAtManagedFields } from "./json.js";
 
 const SHOWN_CHARS_MAX = 200_000;
-const INDENT_LEVELS_MAX = 40;
 const SENSITIVE = /secret|passw|token|credential|private/i;
 
 export const isSensitive = (key) => SENSITIVE.test(key);
 
 /** The forms that fit a value, the best one first. */
-export async function formsOf(value) {
+async function formsOf(value) {
   const text = toText(value);
   const object = value.startsWith("k8s\0") && (await (await import("./kubernetes.js")).decodeObject(value));
   return [
@@ -19,38 +21,6 @@ export async function formsOf(value) {
     text !== null && { name: "Text", text: () => text },
     { name: "Hex", text: () => dump(value) },
   ].filter(Boolean);
-}
-
-function isJson(text) {
-  try {
-    return JSON.parse(text) instanceof Object;
-  } catch {
-    return false;
-  }
-}
-
-/** Works on the text, because parsing would round long numbers and drop repeated names. */
-function indent(json) {
-  let depth = 0;
-  const newLine = () => "\n" + "  ".repeat(Math.min(depth, INDENT_LEVELS_MAX));
-  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
-    switch (token) {
-      case "{":
-      case "[":
-        depth++;
-        return token + newLine();
-      case "}":
-      case "]":
-        depth--;
-        return newLine() + token;
-      case ",":
-        return token + newLine();
-      case ":":
-        return ": ";
-      default:
-        return token.trim();
-    }
-  });
 }
 
 function dump(value) {
@@ -64,7 +34,7 @@ function dump(value) {
 }
 
 /** The content, or a button for it if the key's name suggests a secret. This guards against onlookers only. */
-export function masked(key, content) {
+function masked(key, content) {
   const place = h("div", { tabIndex: -1 });
   return fill(
     place,
@@ -77,6 +47,41 @@ export function masked(key, content) {
   );
 }
 
+/**
+ * The difference of two values, in the best form that fits both and shows one. With `folds`, managedFields are left out
+ * unless nothing else differs.
+ */
+export async function comparison(key, before, after, folds) {
+  const [older, newer] = await Promise.all([formsOf(before), formsOf(after)]);
+  const folded = (text) => {
+    const [start, , end] = splitAtManagedFields(text) ?? [];
+    return start ? `${start}(managedFields)\n${end}` : text;
+  };
+  for (const form of older) {
+    const other = newer.find(({ name }) => name === form.name);
+    const texts = other ? [form.text(), other.text()] : [];
+    const shown = [folds ? texts.map(folded) : texts, texts].find(([one, another]) => one !== another);
+    if (shown) {
+      return masked(key, () => difference(...shown));
+    }
+  }
+  return muted("The values are the same.");
+}
+
+function withFold(text) {
+  const [start, fields, end] = splitAtManagedFields(text) ?? [];
+  if (!start) {
+    return data(text);
+  }
+  const firstLine = fields.slice(0, fields.indexOf("\n"));
+  const note = h("small", {}, ` … ${count(fields.split("\n").length - 2)} lines`);
+  return [
+    data(start),
+    h("details", {}, h("summary", {}, firstLine, note), data(fields.slice(firstLine.length + 1))),
+    data(end),
+  ];
+}
+
 export async function viewer(key, value, actions) {
   const forms = await formsOf(value);
   const place = h("div");
@@ -86,7 +91,7 @@ export async function viewer(key, value, actions) {
     const text = form.text();
     return fill(
       place,
-      h("pre", { className: form.name.toLowerCase(), tabIndex: 0 }, data(text.slice(0, SHOWN_CHARS_MAX))),
+      h("pre", { className: form.name.toLowerCase(), tabIndex: 0 }, withFold(text.slice(0, SHOWN_CHARS_MAX))),
       text.length > SHOWN_CHARS_MAX &&
         muted(`The first ${count(SHOWN_CHARS_MAX)} characters are shown; download the value for all.`),
     );
@@ -100,7 +105,7 @@ export async function viewer(key, value, actions) {
   };
   const save = () => download(keyText(key).split("/").pop() || "value", [toArray(value)]);
   return [
-    masked(key, () => [bar(tabs), choose(forms[0])]),
+    masked(key, () => [bar(h("div", { className: "segments" }, tabs)), choose(forms[0])]),
     bar(button("Copy", copy), button("Download", save), actions),
   ];
 }

@@ -2,7 +2,9 @@
 
 import { stream } from "./api.js";
 import { decode, parseKey, prefixRange, toText } from "./bytes.js";
-import { bar, button, count, data, field, fill, filter, h, keyLink, problem, size, table, time } from "./dom.js";
+import { bar, button, card, data, fill, filter, h, keyLink, muted, problem, table } from "./dom.js";
+import { count, size, time } from "./format.js";
+import { homePrefix, ownPrefixes, prefixField } from "./user.js";
 import { isSensitive } from "./value.js";
 
 const ROWS_MAX = 200;
@@ -11,12 +13,15 @@ const DRAW_MILLIS = 200;
 
 export function show({ prefix }, signal) {
   return [
-    filter("watch", "Watch", field("Prefix", "prefix", { value: prefix ?? "" })),
-    prefix !== undefined && events(parseKey(prefix), signal),
+    ownPrefixes("watch"),
+    filter("watch", "Watch", prefixField(prefix || homePrefix())),
+    prefix === undefined
+      ? muted("Changes under the prefix appear here as they happen.")
+      : card(null, eventList(parseKey(prefix || homePrefix()), signal)),
   ];
 }
 
-function events(prefix, leaving) {
+function eventList(prefix, leaving) {
   const stopping = new AbortController();
   leaving.addEventListener("abort", () => stopping.abort());
   const status = h("span", {}, "Connecting…");

@@ -52,6 +52,8 @@ class ConsoleHandlerTest {
         "'', 127.0.0.1, POST, api/kv/range, '', 204",
         "'', 127.0.0.1, POST, api/kv/txn, '', 403",
         "read, 127.0.0.1, POST, api/kv/txn, '', 403",
+        "read, 127.0.0.1, POST, api/lease/revoke, '', 403",
+        "read, 127.0.0.1, POST, api/maintenance/alarm, '', 403",
         "write, 127.0.0.1, POST, api/kv/txn, '', 204",
         "write, 127.0.0.1, POST, api/cluster/member/add, '', 404",
         "write, 127.0.0.1, GET, api/watch, upgrade=websocket, 403",

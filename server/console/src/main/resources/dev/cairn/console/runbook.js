@@ -1,0 +1,67 @@
+// Shows a section of docs/operations.md. The build copies that file here, so it is at hand without the internet.
+
+import { ask, h, heading, table } from "./dom.js";
+import { section } from "./markdown.js";
+
+export async function showSection(anchor) {
+  const found = section(await (await fetch("operations.md")).text(), anchor);
+  if (!found) {
+    throw new Error(`See docs/operations.md#${anchor}.`);
+  }
+  await ask(
+    found.title,
+    null,
+    h(
+      "div",
+      { className: "runbook", tabIndex: -1, autofocus: true },
+      h(
+        "details",
+        {},
+        h("summary", {}, "Variables and functions that the commands use"),
+        found.introduction.map(block),
+      ),
+      found.blocks.map(block),
+    ),
+  );
+}
+
+function block({ kind, text }) {
+  switch (kind) {
+    case "heading":
+      return heading(inline(text));
+    case "code":
+      return h("pre", {}, text);
+    case "table": {
+      const [titles, , ...rows] = text.split("\n").map((row) =>
+        row
+          .split(/(?<!\\)\|/)
+          .slice(1, -1)
+          .map(inline),
+      );
+      return table(titles, rows);
+    }
+    default:
+      return h("p", { className: kind }, inline(text));
+  }
+}
+
+/** Links to other sections open them. Those to other files name the file. */
+const inline = (text) =>
+  text.split(/(`[^`]*`|\*\*[^*]*\*\*|\[[^\]]*\]\([^)]*\))/).map((part) => {
+    const [, label, target] = part.match(/^\[(.*)\]\((.*)\)$/) ?? [];
+    if (target?.startsWith("#")) {
+      return h(
+        "button",
+        { type: "button", className: "link", onclick: () => showSection(target.slice(1)) },
+        inline(label),
+      );
+    }
+    if (target) {
+      return [inline(label), ` (${target})`];
+    }
+    return part[0] === "`"
+      ? h("code", {}, part.slice(1, -1))
+      : part.startsWith("**")
+        ? h("b", {}, part.slice(2, -2))
+        : part;
+  });
