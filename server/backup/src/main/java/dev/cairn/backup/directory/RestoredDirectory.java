@@ -1,5 +1,6 @@
 package dev.cairn.backup.directory;
 
+import dev.cairn.files.Directories;
 import dev.cairn.backup.DatabaseWriter;
 import dev.cairn.backup.SnapshotRestore;
 import dev.cairn.backup.TableSource;
@@ -25,12 +26,10 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -154,9 +153,9 @@ public final class RestoredDirectory {
     public long write(Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
             throws IOException, StartException {
         boolean isNew = !Files.exists(dataDir);
-        createPrivate(dataDir);
+        Directories.createPrivate(dataDir);
         Path unfinished = dataDir.resolve(MEMBER + UNFINISHED);
-        createPrivate(unfinished);
+        Directories.createPrivate(unfinished);
         try (FileChannel lockFile = FileChannel.open(
                 unfinished.resolve(LOCK),
                 Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
@@ -179,9 +178,9 @@ public final class RestoredDirectory {
     /** Removes the files written so far, as far as possible. */
     private void cleanUp(Path unfinished, boolean isNew, Exception reason) {
         try {
-            removeTree(unfinished);
+            Directories.deleteTree(unfinished);
             if (elsewhere.isPresent()) {
-                removeTree(unfinished(elsewhere.get()));
+                Directories.deleteTree(unfinished(elsewhere.get()));
             }
             if (isNew && isFree(dataDir)) {
                 Files.deleteIfExists(dataDir);
@@ -209,12 +208,12 @@ public final class RestoredDirectory {
             throws IOException {
         removeContent(unfinished);
         Path snap = unfinished.resolve("snap");
-        createPrivate(snap);
+        Directories.createPrivate(snap);
         List<Member> members = cluster.members();
         long index = members.size();
         long term = FoundingLog.TERM;
         Path scratch = unfinished.resolve("scratch");
-        createPrivate(scratch);
+        Directories.createPrivate(scratch);
         long bytes;
         try (content) {
             bytes = DatabaseWriter.write(
@@ -222,15 +221,15 @@ public final class RestoredDirectory {
                     snap.resolve("db"),
                     progress);
         }
-        removeTree(scratch);
+        Directories.deleteTree(scratch);
 
         Cluster.View view = new Cluster.View(members, Set.of(), null, null);
         ConfState confState = ConfStateFormat.confState(view);
         SnapshotMetadata place = new SnapshotMetadata(confState, index, term);
         new SnapStore(snap).save(new Snapshot(V2StoreFormat.encode(view), place));
         Path log = elsewhere.map(RestoredDirectory::unfinished).orElse(unfinished.resolve(logInside));
-        removeTree(log);
-        createPrivate(log);
+        Directories.deleteTree(log);
+        Directories.createPrivate(log);
         WalMetadata metadata = new WalMetadata(
                 cluster.identity().memberId(), cluster.identity().clusterId());
         // Every member has voted for the first one, as in a directory made by etcd's tool.
@@ -255,32 +254,13 @@ public final class RestoredDirectory {
         return directory.resolveSibling(directory.getFileName() + UNFINISHED);
     }
 
-    private static void createPrivate(Path directory) throws IOException {
-        if (Files.exists(directory) && !Files.isDirectory(directory)) {
-            throw new NotDirectoryException(directory.toString());
-        }
-        Files.createDirectories(
-                directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    }
-
     /** Removes everything except the lock file, which this process has locked. */
     private static void removeContent(Path unfinished) throws IOException {
         try (Stream<Path> files = Files.list(unfinished)) {
             for (Path file : files.toList()) {
                 if (!file.getFileName().toString().equals(LOCK)) {
-                    removeTree(file);
+                    Directories.deleteTree(file);
                 }
-            }
-        }
-    }
-
-    private static void removeTree(Path root) throws IOException {
-        if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(root)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
             }
         }
     }

@@ -96,7 +96,8 @@ public final class RepairFiles implements RepairStorage {
         Directories.sync(member);
         for (Path entry : list(member)) {
             String name = entry.getFileName().toString();
-            if (!STAYING.contains(name)) {
+            // What etcdutl recover has kept is the only copy of an earlier cluster.
+            if (!STAYING.contains(name) && !name.startsWith("before-recover-")) {
                 move(entry, aside.resolve(name));
             }
         }
