@@ -67,7 +67,7 @@ final class SeaweedFs implements AutoCloseable {
                         "-master.raftHashicorp",
                         "-master.electionTimeout=500ms",
                         "-master.volumeSizeLimitMB=256",
-                        "-volume.max=32",
+                        "-volume.max=1000",
                         "-volume.minFreeSpace=64MiB",
                         "-filer.localSocket=" + directory.resolve("filer"),
                         "-s3",

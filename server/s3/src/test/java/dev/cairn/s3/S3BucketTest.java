@@ -123,12 +123,13 @@ class S3BucketTest {
 
     @Test
     void shouldGiveUpOnAServerThatStopsReading() throws Exception {
-        S3Bucket bucket = bucket(Duration.ofMillis(500), multipart(exchange -> {}));
+        S3Bucket bucket = bucket(Duration.ofSeconds(2), multipart(exchange -> {}));
         // Its parts are larger than the buffers of both sockets.
         Upload large = new Upload(bucket, "key", 200L << 30);
 
         assertThatThrownBy(() -> large.write(new byte[Upload.partBytes(200L << 30) + 1]))
                 .hasMessageStartingWith("cannot upload s3://bucket/key");
+        assertThat(requests).anyMatch(request -> request.startsWith("PUT"));
     }
 
     @Test
