@@ -127,7 +127,7 @@ enum PlantedBugs {
     }),
 
     /** A member votes twice in one term. */
-    DOUBLE_VOTE(7, "election safety", () -> new PlantedBug() {
+    DOUBLE_VOTE(11, "election safety", () -> new PlantedBug() {
         @Override
         List<Message> onSend(long from, Message message) {
             boolean refuses = message.type() == MessageType.VOTE_RESP && message.reject();
@@ -136,7 +136,7 @@ enum PlantedBugs {
     }),
 
     /** A membership change takes effect before it is committed. */
-    CONFIGURATION_BEFORE_COMMIT(9, "agreement", () -> new PlantedBug() {
+    CONFIGURATION_BEFORE_COMMIT(32, "agreement", () -> new PlantedBug() {
         @Override
         boolean reconfiguresEarly() {
             return true;
