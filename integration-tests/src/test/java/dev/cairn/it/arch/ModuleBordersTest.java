@@ -52,6 +52,7 @@ class ModuleBordersTest {
             console: transport
             member: wal lease watch auth telemetry
             backup: member bbolt peers
+            s3: backup
             rpc: backup transport
             cluster: backup transport
             v2: rpc cluster
@@ -150,6 +151,18 @@ class ModuleBordersTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("com.github.luben..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void shouldKeepTheAwsSdkAndTinkInOneModule() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("dev.cairn.s3")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("software.amazon..", "com.google.crypto.tink..")
+                .because("they are loaded on demand, and the embedded jar lacks them")
                 .check(CLASSES);
     }
 
