@@ -1,0 +1,219 @@
+package dev.cairn.it.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import org.junit.jupiter.api.function.Executable;
+import java.util.stream.Stream;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.parallel.Parallel;
+import dev.cairn.it.process.Command;
+import dev.cairn.testing.tls.Authority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: the commands of the runbooks work as they are printed. Method: one cluster of three {@link Machine}s has the
+ * troubles one after the other, and every block of commands on the page is run. Slow and full disks are not provoked.
+ */
+@Tag("cluster")
+@Timeout(900)
+class RunbookTest {
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
+
+    private final Authority authority = new Authority("runbooks");
+    private final List<Machine> machines = new ArrayList<>();
+    private final Set<String> notRun = ConcurrentHashMap.newKeySet();
+    private RunbookPage page;
+    private Machine a;
+    private Machine b;
+    private Machine c;
+
+    @BeforeEach
+    void foundCluster() throws IOException {
+        page = RunbookPage.read();
+        page.sections().forEach((section, blocks) -> blocks.forEach(block -> notRun.add(section + ": " + block)));
+        a = new Machine(directory, "a");
+        b = new Machine(directory, "b");
+        c = new Machine(directory, "c");
+        machines.addAll(List.of(a, b, c));
+        String members = machines.stream().map(m -> m.name + "=" + m.peerUrl).collect(Collectors.joining(","));
+        String endpoints = machines.stream().map(m -> m.clientUrl).collect(Collectors.joining(","));
+        for (Machine machine : machines) {
+            machine.install(authority, members, endpoints);
+        }
+        Parallel.forEach(machines, machine -> shell(machine, "systemctl start etcd"));
+        shell(a, "etcdctl put /kept/key precious");
+    }
+
+    @AfterEach
+    void killCluster() {
+        machines.forEach(Machine::close);
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldGetOutOfEveryTrouble() {
+        assertAll(Stream.<Executable>of(
+                        this::diagnoses,
+                        this::noSpace,
+                        this::expiredCertificate,
+                        this::newSettings,
+                        this::corruptAlarm,
+                        this::damagedMember,
+                        this::restore,
+                        this::lostQuorum,
+                        this::memberDown)
+                .map(trouble -> () -> {
+                    trouble.execute();
+                    eventually(() -> run("member-down", 2, a).success());
+                    assertThat(shell(a, "etcdctl put written 1; etcdctl get /kept/key"))
+                            .contains("precious");
+                }));
+        assertThat(notRun).isEmpty();
+    }
+
+    private void diagnoses() {
+        assertThat(run("heavy-clients", 0, a).success()).contains("/kept/");
+        assertThat(run("full-disk", 0, a).success()).contains("data/member/wal");
+        assertThat(run("full-disk", 1, a).success()).contains("Finished defragmenting");
+        // The audit has recorded the defragmentation.
+        assertThat(run("failing-audit", 0, a).success()).contains("audit.log");
+        run("failing-audit", 1, a).success();
+        Machine leader = leader();
+        run("slow-disk", 0, leader).success();
+        assertThat(leader()).isNotSameAs(leader);
+    }
+
+    private void memberDown() {
+        shell(c, "systemctl kill etcd");
+        assertThat(run("member-down", 0, c).out()).contains("\"level\":").contains("operations.md#member-down");
+        run("member-down", 1, c).success();
+    }
+
+    private void noSpace() {
+        Command.Result filling = a.run("while head -c 400000 /dev/urandom | etcdctl put big; do :; done");
+        assertThat(filling.err()).contains("database space exceeded");
+        shell(a, "etcdctl del big");
+        run("nospace", 0, a).success();
+        assertThat(run("nospace", 1, a).success()).isBlank();
+    }
+
+    private void expiredCertificate() throws IOException {
+        Path at = b.directory;
+        Authority.write(
+                authority.expired(Authority.Use.SERVER, "b", "127.0.0.1"),
+                at.resolve("server.crt"),
+                at.resolve("server.key"));
+        assertThat(b.run("etcdctl endpoint health --command-timeout=1s").err()).contains("certificate has expired");
+        assertThat(run("expired-certificates", 0, b).success()).contains("server.crt notAfter=");
+        Authority.write(authority.server("EC", "127.0.0.1"), at.resolve("new.crt"), at.resolve("new.key"));
+        run("expired-certificates", 1, b).success();
+        run("expired-certificates", 2, b).success();
+    }
+
+    /** Each of the sections that restart members takes one of them. */
+    private void newSettings() {
+        run("rolling-upgrade", 0, a).success();
+        run("rolling-upgrade", 1, a).success();
+        run("rolling-upgrade", 2, a).success();
+        run("frequent-elections", 0, b).success();
+        assertThat(b.log()).contains("\"election-timeout\":\"2s\"");
+        run("no-compaction", 0, c).success();
+        assertThat(c.log()).contains("\"auto-compaction-retention\":\"1h");
+    }
+
+    private void corruptAlarm() {
+        shell(a, "curl -sf --cacert ca.crt " + a.clientUrl + "/v3/maintenance/alarm -d '{\"action\":1,\"alarm\":2}'");
+        assertThat(run("corrupt", 0, a).success()).contains("alarm:CORRUPT");
+        String before = shell(b, "member_id");
+        run("replace-a-member", 0, b).success();
+        run("replace-a-member", 1, b).success();
+        eventually(() -> assertVoter(run("replace-a-member", 2, b), before));
+        run("corrupt", 1, a).success();
+    }
+
+    private void damagedMember() {
+        String before = shell(c, "member_id");
+        shell(c, "systemctl stop etcd; LC_ALL=C sed -i s/precious/poisoned/g data/member/lmdb/data.mdb");
+        Command.Result check = run("damaged-member", 0, c);
+        assertThat(check.out() + check.err()).contains("does not match its checksum");
+        run("damaged-member", 1, c).success();
+        // Fails, and makes the member see the damage.
+        c.run("ETCDCTL_ENDPOINTS=" + c.clientUrl + " etcdctl get /kept/key --command-timeout=1s");
+        eventually(() -> assertVoter(run("damaged-member", 2, c), before));
+        assertThat(c.directory.resolve("data/member/set-aside")).isDirectory();
+    }
+
+    private void restore() throws IOException {
+        shell(a, "mkdir backups; printf '%s\\n' ETCD_BACKUP_DIR=$PWD/backups ETCD_BACKUP_INTERVAL=1s >>settings");
+        shell(a, "systemctl restart etcd; rm -r backups");
+        eventually(() -> shell(a, "etcdctl move-leader $(member_id)"));
+        eventually(() -> assertThat(run("stale-backups", 0, a).success()).contains("failed to take full backup"));
+        shell(a, "etcdctl put /kept/key spoilt; mkdir backups");
+        Path backup = Files.copy(a.directory.resolve("by-hand.db"), directory.resolve("backup.db"));
+        machines.forEach(machine -> machine.export("BACKUP", backup.toString()));
+        Parallel.forEach(machines, machine -> run("restore", 0, machine).success());
+        machines.forEach(machine -> run("restore", 1, machine).success());
+        eventually(() -> run("restore", 2, a).success());
+    }
+
+    private void lostQuorum() {
+        shell(b, "systemctl kill etcd");
+        shell(c, "systemctl kill etcd");
+        assertThat(run("lost-quorum", 0, a).success()).contains("position");
+        run("lost-quorum", 1, a).success();
+        for (Machine other : List.of(b, c)) {
+            shell(other, "move_data_away");
+            run("replace-a-member", 1, other).success();
+        }
+        eventually(() -> assertThat(run("lost-quorum", 2, a).success()).contains(a.clientUrl, b.clientUrl, c.clientUrl));
+    }
+
+    private static void assertVoter(Command.Result line, String oldId) {
+        assertThat(line.success().strip()).contains("started").endsWith("false").doesNotContain(oldId.strip());
+    }
+
+    private Machine leader() {
+        String status = shell(a, "etcdctl endpoint status");
+        return machines.stream()
+                .filter(machine -> status.lines()
+                        .anyMatch(line -> line.startsWith(machine.clientUrl) && line.contains(", true, false,")))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no leader in " + status));
+    }
+
+    private Command.Result run(String section, int block, Machine machine) {
+        String commands = page.sections().getOrDefault(section, List.of()).get(block);
+        notRun.remove(section + ": " + commands);
+        return machine.run(page.preamble() + commands);
+    }
+
+    private String shell(Machine machine, String commands) {
+        return machine.run(page.preamble() + commands).success();
+    }
+
+    private static void eventually(Runnable check) {
+        await().atMost(Machine.LIMIT)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(200))
+                .pollInSameThread()
+                .untilAsserted(check::run);
+    }
+}
