@@ -177,7 +177,7 @@ public final class PageCheck {
             int nodes = (lower - HEADER_BYTES) / Character.BYTES;
             int nodesMin = leaf || kind == Kind.FREE_LIST ? 1 : 2;
             require(nodes >= nodesMin && lower <= upper && upper <= pageBytes, number, "has an invalid header");
-            long room = pageBytes - upper;
+            long room = (long) pageBytes - upper;
             for (int i = 0; i < nodes; i++) {
                 int node = page.getChar(HEADER_BYTES + i * Character.BYTES);
                 require(node >= upper && node + NODE_BYTES <= pageBytes, number, "has a node outside of it");

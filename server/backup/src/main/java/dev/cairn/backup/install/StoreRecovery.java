@@ -231,8 +231,8 @@ public final class StoreRecovery {
         try {
             importDatabase(database, index);
         } catch (IOException e) {
-            if (Stream.of(e, e.getCause())
-                    .anyMatch(cause -> cause instanceof BoltException || cause instanceof InvalidContentException)) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            if (cause instanceof BoltException || cause instanceof InvalidContentException) {
                 throw new DamagedMemberException(FileFailures.text(e));
             }
             throw e;
