@@ -1,10 +1,10 @@
 package dev.cairn.bench.process;
 
-import dev.cairn.proto.etcdserverpb.MemberAddRequest;
-import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
@@ -77,8 +77,7 @@ public final class Members implements Channels, AutoCloseable {
         List<String> further = certificates.serverFlags();
         for (int i = 0; i < ports.size(); i++) {
             String name = "m" + i;
-            all.add(new Server(
-                    setting, binary, directory.resolve(name), name, ports.get(i), initialCluster, further));
+            all.add(new Server(setting, binary, directory.resolve(name), name, ports.get(i), initialCluster, further));
         }
         for (Server server : all) {
             if (setting.isKubernetes()) {

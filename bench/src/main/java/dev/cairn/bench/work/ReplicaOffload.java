@@ -1,10 +1,5 @@
 package dev.cairn.bench.work;
 
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Command;
-import picocli.CommandLine;
-import java.util.concurrent.Callable;
 import com.google.protobuf.ByteString;
 import dev.cairn.bench.load.Keys;
 import dev.cairn.bench.load.OpenLoop;
@@ -19,7 +14,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /**
  * The program of {@code bench/replica}. The same steady load goes to three voters and then to their replica, and the
@@ -72,7 +72,8 @@ public final class ReplicaOffload implements Callable<Integer> {
     private record Rounds(Members voters, Server replica, double seconds) {
         void print() throws IOException {
             System.out.println("CPU in percent of one core; that of the voters is the sum of all three.\n");
-            System.out.println("| load | voters, when they serve it | voters, when the replica does | replica | taken over |");
+            System.out.println(
+                    "| load | voters, when they serve it | voters, when the replica does | replica | taken over |");
             System.out.println("|---|--:|--:|--:|--:|");
             printRow(LISTS_PER_SECOND + " linearizable lists of " + KEYS_PER_LIST + " keys a second", this::lists);
             printRow(WATCHERS + " watchers, " + PUTS_PER_SECOND + " puts a second to the voters", this::watches);
@@ -109,7 +110,8 @@ public final class ReplicaOffload implements Callable<Integer> {
             AtomicLong count = new AtomicLong();
             OpenLoop.Request put = Requests.put(number -> {
                 count.incrementAndGet();
-                ByteString now = ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, System.nanoTime()));
+                ByteString now =
+                        ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, System.nanoTime()));
                 return PutRequest.newBuilder()
                         .setKey(key)
                         .setValue(now.concat(REST_OF_VALUE))

@@ -1,10 +1,10 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.membership.Cluster;
-import java.util.HashSet;
-import java.util.Set;
 import dev.cairn.raft.message.Entry;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 

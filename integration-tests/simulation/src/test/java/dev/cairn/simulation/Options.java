@@ -1,9 +1,9 @@
 package dev.cairn.simulation;
 
-import java.util.ArrayList;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;

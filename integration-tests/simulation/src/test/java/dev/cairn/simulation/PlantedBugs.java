@@ -1,19 +1,19 @@
 package dev.cairn.simulation;
 
+import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.RepairStorage;
 import dev.cairn.member.repair.ReplaceAnswer;
 import dev.cairn.member.repair.ReplaceRequest;
-import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.raft.message.EntryType;
-import java.io.IOException;
-import dev.cairn.raft.message.ConfChangeFormat;
-import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.ConfChangeFormat;
+import dev.cairn.raft.message.ConfChangeType;
+import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
@@ -246,7 +246,9 @@ enum PlantedBugs {
     /** Bugs of Raft depend on elections rather than on time. The bugs after the one of leases need losses. */
     Simulation.Scenario scenario() {
         int order = compareTo(LEASE_ENDED_BY_DEPOSED_LEADER);
-        return order < 0 ? Simulation.Scenario.STORM : order == 0 ? Simulation.Scenario.ANY : Simulation.Scenario.LOSSES;
+        return order < 0
+                ? Simulation.Scenario.STORM
+                : order == 0 ? Simulation.Scenario.ANY : Simulation.Scenario.LOSSES;
     }
 
     private static PlantedBug withoutDirectoryIds() {

@@ -1,22 +1,9 @@
 package dev.cairn.simulation;
 
-import dev.cairn.backup.directory.RestoredCluster;
-import dev.cairn.member.corruption.Damage;
-import dev.cairn.member.identity.DirectoryGuard;
-import dev.cairn.member.identity.DirectoryIdFile;
-import dev.cairn.member.identity.RefusedDirectoryException;
-import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.member.repair.ReplaceAnswer;
-import dev.cairn.member.repair.ReplaceRequest;
-import dev.cairn.mvcc.DamagedStoreException;
-import java.nio.file.Files;
-import java.util.Objects;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.backup.OutgoingSnapshots;
+import dev.cairn.backup.directory.RestoredCluster;
 import dev.cairn.backup.install.IncomingSnapshots;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.LeaseException;
@@ -31,7 +18,11 @@ import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.apply.ApplyLoop;
+import dev.cairn.member.corruption.Damage;
 import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.identity.DirectoryGuard;
+import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.loop.LogPins;
 import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.RaftControl;
@@ -42,11 +33,15 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.MemberMeter;
+import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.member.repair.ReplaceAnswer;
+import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.snapshot.ReceivedStores;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.member.version.VersionMonitor;
+import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.SnapshotSink;
@@ -74,18 +69,23 @@ import dev.cairn.virtual.VirtualClock;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -342,7 +342,11 @@ final class SimMember implements SimNetwork.Host {
             if (!Objects.requireNonNull(world.losses()).late() || world.calm().getAsBoolean()) {
                 newRepair()
                         .repair()
-                        .report(reason, process == null ? List.of() : process.cluster.view().members());
+                        .report(
+                                reason,
+                                process == null
+                                        ? List.of()
+                                        : process.cluster.view().members());
             }
         } catch (PowerCut | IOException e) {
             failed(e);
@@ -465,7 +469,8 @@ final class SimMember implements SimNetwork.Host {
 
     @Override
     public boolean admits(Message message, @Nullable String introduction) {
-        return introduction == null || process != null && message.to() == id() && process.admits(message.from(), introduction);
+        return introduction == null
+                || process != null && message.to() == id() && process.admits(message.from(), introduction);
     }
 
     @Override
@@ -666,8 +671,12 @@ final class SimMember implements SimNetwork.Host {
 
         /** A response shows that Raft has taken a message of the member that it goes to. */
         private void checkRemembered(Message message) {
-            if (guard != null && message.type().name().endsWith("_RESP") && message.type() != MessageType.READ_INDEX_RESP && !remembers(message.to())) {
-                throw new AssertionError("identity: " + SimMember.this + " answers a member that its disk does not know");
+            if (guard != null
+                    && message.type().name().endsWith("_RESP")
+                    && message.type() != MessageType.READ_INDEX_RESP
+                    && !remembers(message.to())) {
+                throw new AssertionError(
+                        "identity: " + SimMember.this + " answers a member that its disk does not know");
             }
         }
 
@@ -820,7 +829,8 @@ final class SimMember implements SimNetwork.Host {
         private void checkLearners() {
             int repairs = 0;
             for (Member member : cluster.view().members()) {
-                boolean replica = world.machineAt().apply(member.peerUrls().get(0)).isReplica();
+                boolean replica =
+                        world.machineAt().apply(member.peerUrls().get(0)).isReplica();
                 if (replica && !member.learner()) {
                     throw new AssertionError("repair: the replica has become a voter");
                 }

@@ -1,6 +1,5 @@
 package dev.cairn.simulation;
 
-import org.jspecify.annotations.Nullable;
 import dev.cairn.peers.MalformedMessageException;
 import dev.cairn.peers.MessageFormat;
 import dev.cairn.peers.SnapshotSource;
@@ -14,6 +13,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The network between members. Each message is encoded in the format of the peer protocol and delivered separately.

@@ -5,11 +5,6 @@ import dev.cairn.backup.DatabaseFile;
 import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.directory.RestoredCluster;
 import dev.cairn.backup.directory.RestoredDirectory;
-import dev.cairn.member.repair.RepairFiles;
-import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.mvcc.DamagedStoreException;
-import java.util.Optional;
-import java.util.stream.Stream;
 import dev.cairn.backup.install.IncomingSnapshots;
 import dev.cairn.backup.recovery.Recovery;
 import dev.cairn.config.ServerConfig;
@@ -18,7 +13,10 @@ import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.RepairFiles;
+import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.snapshot.ReceivedStores;
+import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -41,7 +39,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The data directory of a simulated member, on a {@link PowerCutDisk}. The server's own {@link Recovery} opens it. The
@@ -107,7 +107,8 @@ final class SimStorage {
     /** Changes a byte in each segment, so also in one that a start reads. */
     void damageLog() throws IOException {
         try (Stream<Path> files = Files.list(paths.wal())) {
-            for (Path file : files.filter(each -> each.toString().endsWith(".wal")).toList()) {
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(".wal")).toList()) {
                 try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
                     ByteBuffer one = ByteBuffer.allocate(1);
                     channel.read(one, DAMAGED_OFFSET);

@@ -1,22 +1,20 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.membership.MemberFormat;
-import dev.cairn.raft.message.ConfChangeType;
-import dev.cairn.config.ServerConfig;
 import dev.cairn.member.accounting.UsageReport;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.raft.RaftRole;
+import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.testing.history.HistoryCheck;
 import dev.cairn.testing.history.Operation;
-import dev.cairn.virtual.PowerCutDisk;
 import dev.cairn.virtual.VirtualClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,8 +140,8 @@ final class Simulation {
                         "--auto-repair",
                         "--name=" + (member.learner() ? "replica" : member.name()),
                         "--replica=" + member.learner());
-        SimMember machine =
-                new SimMember(world, clusterId, member, options.config(flags), clock, own, () -> syncNanos(member.id()));
+        SimMember machine = new SimMember(
+                world, clusterId, member, options.config(flags), clock, own, () -> syncNanos(member.id()));
         members.put(member.id(), machine);
         return machine;
     }
@@ -423,7 +421,9 @@ final class Simulation {
                 administrator.lifted(),
                 members.values().stream().mapToInt(SimMember::quotaRefusals).sum(),
                 diskFaults == null ? List.of() : diskFaults.happened(),
-                members.values().stream().filter(machine -> machine.id() != machine.address()).count(),
+                members.values().stream()
+                        .filter(machine -> machine.id() != machine.address())
+                        .count(),
                 quorumLost,
                 scheduler.digest());
     }
@@ -541,11 +541,10 @@ final class Simulation {
                             .equals(leading.raftStatus().configuration())
                     || hash(process) != hash(leading)
                     || !space(process).equals(space(leading))) {
-                throw new AssertionError(
-                        "agreement: " + machineOf(id) + " is at " + process.apply.appliedIndex() + " "
-                                + process.raftStatus().configuration() + ", the leader " + leader + " at "
-                                + leading.apply.appliedIndex() + " "
-                                + leading.raftStatus().configuration());
+                throw new AssertionError("agreement: " + machineOf(id) + " is at " + process.apply.appliedIndex() + " "
+                        + process.raftStatus().configuration() + ", the leader " + leader + " at "
+                        + leading.apply.appliedIndex() + " "
+                        + leading.raftStatus().configuration());
             }
         }
         int[] left = {leading.raftStatus().progress().size()};

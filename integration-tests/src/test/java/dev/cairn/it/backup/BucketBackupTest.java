@@ -51,9 +51,12 @@ class BucketBackupTest {
     }
 
     private static Map<String, String> variables(String... more) throws IOException {
-        String modules = find(Files.readString(Programs.repository().resolve("deploy/container/Dockerfile")), "--add-modules[\\s\\\\]+(\\S+)");
+        String modules = find(
+                Files.readString(Programs.repository().resolve("deploy/container/Dockerfile")),
+                "--add-modules[\\s\\\\]+(\\S+)");
         Map<String, String> variables = new HashMap<>(SeaweedFs.VARIABLES);
-        variables.putAll(Map.of("CAIRN_JAVA_OPTS", "--limit-modules=" + modules, "CAIRN_CACHE", "off", "CAIRN_PROFILE", "small"));
+        variables.putAll(Map.of(
+                "CAIRN_JAVA_OPTS", "--limit-modules=" + modules, "CAIRN_CACHE", "off", "CAIRN_PROFILE", "small"));
         for (int i = 0; i < more.length; i += 2) {
             variables.put(more[i], more[i + 1]);
         }
@@ -187,12 +190,15 @@ class BucketBackupTest {
         Path copy = directory.resolve("copy.db");
         s3.get(fulls.get(0), copy);
         assertThat(Files.size(copy)).isGreaterThan(5 << 20);
-        Etcdutl.real("snapshot", "restore", copy.toString(), "--data-dir=" + directory.resolve("etcd")).success();
+        Etcdutl.real("snapshot", "restore", copy.toString(), "--data-dir=" + directory.resolve("etcd"))
+                .success();
         refuses("s3://backups/none has no full backup", "none");
     }
 
     private static List<String> fulls(String cluster) {
-        return s3.list(cluster + "/").stream().filter(key -> key.endsWith(".db")).toList();
+        return s3.list(cluster + "/").stream()
+                .filter(key -> key.endsWith(".db"))
+                .toList();
     }
 
     @Test

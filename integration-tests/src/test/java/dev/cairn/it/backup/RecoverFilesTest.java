@@ -83,7 +83,8 @@ class RecoverFilesTest {
                     .containsOnly(Stream.of(old.getFileName().toString(), "lmdb", "lock", "snap", "wal")
                             .limit(separateLog ? 4 : 5)
                             .toArray(String[]::new));
-            Command.run(List.of("rm", "-r", data.toString(), wal.toString(), "-f"), LIMIT).success();
+            Command.run(List.of("rm", "-r", data.toString(), wal.toString(), "-f"), LIMIT)
+                    .success();
         }
         assertThat(step).isGreaterThan(8);
     }
@@ -106,10 +107,11 @@ class RecoverFilesTest {
 
     @Test
     void shouldRecoverAfterItsProcessWasKilled() throws IOException {
-        try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory).reserve()) {
+        try (ServerProcess server =
+                ServerProcess.prepare(Programs.ours(), directory).reserve()) {
             Path data = copy("data");
-            Command running = Command.start(List.of(
-                    Programs.ours().resolveSibling("etcdutl").toString(), "recover", "--yes", data.toString()));
+            Command running = Command.start(
+                    List.of(Programs.ours().resolveSibling("etcdutl").toString(), "recover", "--yes", data.toString()));
             await().pollInterval(Duration.ofMillis(1))
                     .atMost(LIMIT)
                     .until(() -> names(data.resolve("member")).stream().anyMatch(name -> name.contains("recover")));
@@ -123,7 +125,8 @@ class RecoverFilesTest {
 
     @Test
     void shouldUseTheStoreWithoutADamagedLogOnlyWhenTold() throws IOException {
-        try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory).reserve()) {
+        try (ServerProcess server =
+                ServerProcess.prepare(Programs.ours(), directory).reserve()) {
             Path data = copy("data");
             damage(data.resolve("member/wal/" + SEGMENT));
             Command.Result refused = recover(data, "--yes");
@@ -131,10 +134,12 @@ class RecoverFilesTest {
             assertThat(refused.err()).contains("no directory is usable");
             assertThat(recover(data, "--yes", "--without-log").err()).contains("give them with --initial-advertise");
 
-            assertThat(recover(data, "--yes", "--without-log", PEER_URL + server.peerUrl()).success())
+            assertThat(recover(data, "--yes", "--without-log", PEER_URL + server.peerUrl())
+                            .success())
                     .contains("Writes that the cluster has acknowledged after term 2");
             assertServes(server);
-            assertThat(Command.run(Command.etcdctl(server, "member", "list"), LIMIT).success())
+            assertThat(Command.run(Command.etcdctl(server, "member", "list"), LIMIT)
+                            .success())
                     .contains(server.peerUrl());
         }
     }
@@ -171,7 +176,8 @@ class RecoverFilesTest {
         Path member = data.resolve("member");
         Path wal = Files.move(member.resolve("wal"), directory.resolve("fast-disk"));
         Files.createSymbolicLink(member.resolve("wal"), wal);
-        UserPrincipal owner = data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+        UserPrincipal owner =
+                data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
         Files.setOwner(member, owner);
 
         recover(data, "--yes").success();
@@ -185,12 +191,20 @@ class RecoverFilesTest {
 
     private static void assertServes(ServerProcess server) {
         server.start();
-        assertThat(Command.run(Command.etcdctl(server, "get", "k"), LIMIT).success()).contains(VALUE);
+        assertThat(Command.run(Command.etcdctl(server, "get", "k"), LIMIT).success())
+                .contains(VALUE);
     }
 
     private Path copy(String name) {
         Path data = directory.resolve(name);
-        Command.run(List.of("cp", "-a", "--sparse=always", original.dataDirectory().toString(), data.toString()), LIMIT)
+        Command.run(
+                        List.of(
+                                "cp",
+                                "-a",
+                                "--sparse=always",
+                                original.dataDirectory().toString(),
+                                data.toString()),
+                        LIMIT)
                 .success();
         return data;
     }

@@ -97,7 +97,8 @@ final class SeaweedFs implements AutoCloseable {
 
     /** The keys one level below a prefix that ends with a slash. */
     List<String> list(String prefix) {
-        String listing = curl("-H", "Accept: application/json", FILES + prefix + "?limit=10000").out();
+        String listing = curl("-H", "Accept: application/json", FILES + prefix + "?limit=10000")
+                .out();
         return PATH.matcher(listing).results().map(match -> match.group(1)).toList();
     }
 
@@ -111,7 +112,8 @@ final class SeaweedFs implements AutoCloseable {
 
     /** Sends a signal, such as {@code STOP}. */
     void signal(String name) {
-        Command.run(List.of("kill", "-" + name, Long.toString(process.pid())), LIMIT).success();
+        Command.run(List.of("kill", "-" + name, Long.toString(process.pid())), LIMIT)
+                .success();
     }
 
     Command.Result curl(String... arguments) {

@@ -1,46 +1,44 @@
 package dev.cairn.it.cluster;
 
-import java.util.concurrent.CompletableFuture;
-import dev.cairn.it.process.ServerProcess;
-
-import dev.cairn.proto.cairnpb.AdminGrpc;
-import dev.cairn.proto.etcdserverpb.AlarmRequest;
-import dev.cairn.proto.etcdserverpb.AlarmType;
-import dev.cairn.proto.cairnpb.ClientLoad;
-import dev.cairn.proto.cairnpb.ClusterEvent;
-import java.time.Duration;
-import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.process.FailPointControl;
-import java.nio.file.Files;
-import java.util.function.Function;
-import java.io.InputStream;
-import java.time.Instant;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
-import java.util.List;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
-import dev.cairn.proto.cairnpb.NoArguments;
-import java.nio.file.Path;
-import dev.cairn.testing.Ports;
-import dev.cairn.proto.cairnpb.Sample;
-import java.nio.charset.StandardCharsets;
-import java.util.stream.Stream;
-import java.util.function.Supplier;
-import org.junit.jupiter.api.io.TempDir;
-import dev.cairn.proto.cairnpb.TimelineRequest;
-import org.junit.jupiter.api.Timeout;
-import java.net.URI;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.FailPointControl;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.cairnpb.AdminGrpc;
+import dev.cairn.proto.cairnpb.ClientLoad;
+import dev.cairn.proto.cairnpb.ClusterEvent;
+import dev.cairn.proto.cairnpb.NoArguments;
+import dev.cairn.proto.cairnpb.Sample;
+import dev.cairn.proto.cairnpb.TimelineRequest;
+import dev.cairn.proto.etcdserverpb.AlarmRequest;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Goal: {@code etcdutl doctor} names each fault of three real members within ten seconds. Method: each cluster suffers
@@ -77,7 +75,8 @@ class DiagnosisTest {
     }
 
     private static <R> R ask(Group group, int member, Function<AdminGrpc.AdminBlockingStub, R> call) {
-        return call.apply(AdminGrpc.newBlockingStub(group.client(member).channel()).withDeadlineAfter(Group.LIMIT));
+        return call.apply(
+                AdminGrpc.newBlockingStub(group.client(member).channel()).withDeadlineAfter(Group.LIMIT));
     }
 
     /** The newest first. */
@@ -91,8 +90,9 @@ class DiagnosisTest {
     void shouldNameSlowStuckAndDeadMembersAndALostQuorum() throws Exception {
         try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
-            await().atMost(Group.LIMIT).untilAsserted(() -> assertThat(doctor(group).success())
-                    .containsSubsequence("No action is needed", "m0", "leader", "healthy"));
+            await().atMost(Group.LIMIT)
+                    .untilAsserted(() -> assertThat(doctor(group).success())
+                            .containsSubsequence("No action is needed", "m0", "leader", "healthy"));
 
             FailPointControl.set(group.member(1), "walBeforeSync", "sleep(\"150ms\")");
             FailPointControl.set(group.member(2), "beforeApplyOneEntryNormal", "sleep(\"1s\")");
@@ -114,7 +114,8 @@ class DiagnosisTest {
             awaitFinding(group, 2, "[frequent-elections]");
 
             group.signal(1, "STOP");
-            assertThat(group.ctl(0, "--command-timeout=2s", "put", "a", "b").exit()).isNotZero();
+            assertThat(group.ctl(0, "--command-timeout=2s", "put", "a", "b").exit())
+                    .isNotZero();
             awaitFinding(group, 3, "the quorum is lost", "1 of 3 voters", "#lost-quorum", "m1 is stuck", "frozen");
             group.member(1).kill();
             assertHistory(group);
@@ -126,8 +127,11 @@ class DiagnosisTest {
         assertThat(events(group))
                 .containsSubsequence("m0 is no longer the leader", "Lost contact with m2", "m0 started")
                 .anyMatch(text -> text.startsWith("m0 leads in term"));
-        soon(() -> assertThat(ask(group, 0, admin -> admin.timeline(TimelineRequest.getDefaultInstance()))
-                        .getMembersList().stream().flatMap(member -> member.getSamplesList().stream()))
+        soon(() -> assertThat(
+                        ask(group, 0, admin -> admin.timeline(TimelineRequest.getDefaultInstance()))
+                                .getMembersList()
+                                .stream()
+                                .flatMap(member -> member.getSamplesList().stream()))
                 .anyMatch(sample -> sample.getWriteLatency().getP99Micros() > 0)
                 .anyMatch(sample -> sample.getErrors() > 0)
                 .anyMatch(Sample::getLeaderless));
@@ -175,13 +179,15 @@ class DiagnosisTest {
 
             fill(group);
             awaitFinding(group, 2, "[low-space]", "/app/jobs/: 100 kB in 1 keys", "MB of history");
-            await().atMost(Group.LIMIT).until(() -> group.ctl(1, "put", "/app/jobs/state", VALUE)
-                    .err()
-                    .contains("space exceeded"));
+            await().atMost(Group.LIMIT)
+                    .until(() ->
+                            group.ctl(1, "put", "/app/jobs/state", VALUE).err().contains("space exceeded"));
             awaitFinding(group, 3, "NOSPACE alarm", "the alarm names m1", "/app/jobs/", "#nospace");
 
             group.client(1).compact(group.client(1).revision());
-            await("the follower disarms its alarm").atMost(Group.LIMIT).until(() -> group.client(0).alarms().isEmpty());
+            await("the follower disarms its alarm")
+                    .atMost(Group.LIMIT)
+                    .until(() -> group.client(0).alarms().isEmpty());
             assertThat(group.member(1).log()).contains("disarming NOSPACE alarm");
 
             fill(group);
@@ -198,8 +204,8 @@ class DiagnosisTest {
 
     private static void assertWatchersAreCounted(Group group) {
         Command watch = Command.start(Command.etcdctl(group.member(2), "watch", "/app/"));
-        Supplier<ClientLoad> total = () ->
-                ask(group, 0, admin -> admin.clients(NoArguments.getDefaultInstance())).getTotal();
+        Supplier<ClientLoad> total = () -> ask(group, 0, admin -> admin.clients(NoArguments.getDefaultInstance()))
+                .getTotal();
         try {
             soon(() -> assertThat(total.get().getWatchers()).isOne());
         } finally {
@@ -230,7 +236,11 @@ class DiagnosisTest {
         assertThat(result.out()).doesNotContain("m1", "/app", "127.0.0.1");
         JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
         assertThat(json.get("action_needed").getAsBoolean()).isTrue();
-        assertThat(json.getAsJsonArray("findings").get(0).getAsJsonObject().get("runbook").getAsString())
+        assertThat(json.getAsJsonArray("findings")
+                        .get(0)
+                        .getAsJsonObject()
+                        .get("runbook")
+                        .getAsString())
                 .isEqualTo("docs/operations.md#lost-quorum");
     }
 
@@ -244,15 +254,19 @@ class DiagnosisTest {
             emptied.kill();
             emptied.withoutData().startWith("repairBeforeJoin=sleep(\"1h\")");
             CompletableFuture<?> start = CompletableFuture.runAsync(() -> emptied.tryStart(Group.LIMIT));
-            await().atMost(Group.LIMIT).until(() -> group.ctl(0, "member", "list").out().contains("unstarted"));
+            await().atMost(Group.LIMIT)
+                    .until(() -> group.ctl(0, "member", "list").out().contains("unstarted"));
             awaitFinding(group, 2, "m2 is under repair", "#damaged-member");
             emptied.kill();
             start.join();
 
             emptied.startWith("").start();
-            await().atMost(Group.LIMIT).untilAsserted(() -> assertThat(events(group))
-                    .containsSubsequence(
-                            "m2 is repaired and votes again", "m2 was added as a learner by a repair", "m2 was removed"));
+            await().atMost(Group.LIMIT)
+                    .untilAsserted(() -> assertThat(events(group))
+                            .containsSubsequence(
+                                    "m2 is repaired and votes again",
+                                    "m2 was added as a learner by a repair",
+                                    "m2 was removed"));
         }
     }
 
@@ -261,7 +275,17 @@ class DiagnosisTest {
         Path audit = Files.createDirectory(directory.resolve("audit"));
         String mount = "mount -t tmpfs -o mode=700,size=";
         assumeTrue(
-                Command.run(List.of("unshare", "--map-root-user", "--mount", "sh", "-c", mount + "8k tmpfs " + audit), Group.LIMIT).exit() == 0,
+                Command.run(
+                                        List.of(
+                                                "unshare",
+                                                "--map-root-user",
+                                                "--mount",
+                                                "sh",
+                                                "-c",
+                                                mount + "8k tmpfs " + audit),
+                                        Group.LIMIT)
+                                .exit()
+                        == 0,
                 "Skipped: needs a mount namespace");
         Path certificate = directory.resolve("server.crt");
         Path key = directory.resolve("server.key");
@@ -273,20 +297,41 @@ class DiagnosisTest {
             group.prepare(Group.real());
             Path data = Files.createDirectories(group.member(0).dataDirectory());
             group.member(0)
-                    .through("unshare", "--map-root-user", "--mount", "sh", "-c",
-                            mount + "8k tmpfs " + audit + " && " + mount + "110m tmpfs " + data + " && exec \"$@\"", "-")
+                    .through(
+                            "unshare",
+                            "--map-root-user",
+                            "--mount",
+                            "sh",
+                            "-c",
+                            mount + "8k tmpfs " + audit + " && " + mount + "110m tmpfs " + data + " && exec \"$@\"",
+                            "-")
                     .withFlags(group.flags(0, "new", "--audit-log=" + audit.resolve("audit.log"), "--audit-sync"));
             group.member(1)
-                    .withFlags(group.flags(1, "new", "--listen-metrics-urls=https://127.0.0.1:" + Ports.next(),
-                            "--cert-file=" + certificate, "--key-file=" + key));
+                    .withFlags(group.flags(
+                            1,
+                            "new",
+                            "--listen-metrics-urls=https://127.0.0.1:" + Ports.next(),
+                            "--cert-file=" + certificate,
+                            "--key-file=" + key));
             group.member(2).withFlags(group.flags(2, "new"));
             group.start(0, 1, 2);
             group.makeLeader(2);
-            awaitFinding(group, 3, "The disk of m0 has little space left", "--cert-file (CN=soon) expires in ", "m2 ", "leader", "unknown");
+            awaitFinding(
+                    group,
+                    3,
+                    "The disk of m0 has little space left",
+                    "--cert-file (CN=soon) expires in ",
+                    "m2 ",
+                    "leader",
+                    "unknown");
 
-            await().atMost(Group.LIMIT).until(() ->
-                    group.ctl(0, "--command-timeout=1s", "put", "k".repeat(1000), "v").exit() != 0);
-            soon(() -> assertThat(Etcdutl.ours("doctor", "--endpoints=" + group.member(0).target()).out())
+            await().atMost(Group.LIMIT)
+                    .until(() -> group.ctl(0, "--command-timeout=1s", "put", "k".repeat(1000), "v")
+                                    .exit()
+                            != 0);
+            soon(() -> assertThat(Etcdutl.ours(
+                                    "doctor", "--endpoints=" + group.member(0).target())
+                            .out())
                     .contains("The audit of m0 is failing", "#failing-audit"));
 
             var ignored = MaintenanceGrpc.newBlockingStub(group.client(1).channel())
@@ -297,7 +342,8 @@ class DiagnosisTest {
                             .build());
             awaitFinding(group, 3, "CORRUPT alarm", "the alarm names m2");
 
-            Command.Result ofEtcd = Etcdutl.ours("doctor", "--endpoints=" + group.member(2).target());
+            Command.Result ofEtcd =
+                    Etcdutl.ours("doctor", "--endpoints=" + group.member(2).target());
             assertThat(ofEtcd.exit()).isOne();
             assertThat(ofEtcd.err()).contains("the endpoint is etcd");
             group.signal(2, "STOP");

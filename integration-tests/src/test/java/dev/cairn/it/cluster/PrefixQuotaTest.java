@@ -1,8 +1,5 @@
 package dev.cairn.it.cluster;
 
-import java.net.http.HttpResponse;
-import java.net.http.HttpRequest;
-import java.net.http.HttpClient;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +10,9 @@ import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,8 +100,8 @@ class PrefixQuotaTest {
     /** One member gets the quota and the history by a snapshot, and one counts them again after a crash. */
     @Test
     void shouldLimitHistoryAndGrantAMarginAlikeOnAllMembers() {
-        try (Group group =
-                Group.found(directory, List.of("--snapshot-catchup-entries=1"), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.found(
+                directory, List.of("--snapshot-catchup-entries=1"), Group.ours(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
             group.client(0).put("/team/pod", "x".repeat(991), 0);
             assertThat(utl(group.member(0), "quota set /team/ --max-bytes=1kB").err())
@@ -184,9 +184,10 @@ class PrefixQuotaTest {
 
             assertThat(refused.statusCode()).isEqualTo(403);
             assertThat(refused.body()).contains("\"errorCode\":111", "the limit is 1 bytes");
-            member.await("the revocation", Group.LIMIT, () -> group.ctl(0, "lease", "list")
-                    .success()
-                    .contains("found 0 leases"));
+            member.await(
+                    "the revocation",
+                    Group.LIMIT,
+                    () -> group.ctl(0, "lease", "list").success().contains("found 0 leases"));
         }
     }
 

@@ -51,7 +51,8 @@ class RecoverTest {
                 group.ctl(0, command.split(" ")).success();
             }
             group.ctl(0, ROOT, "user", "add", "ada:word").success();
-            assertThat(group.ctl(0, "--user=ada:word", "put", "denied", "v").err()).contains("permission denied");
+            assertThat(group.ctl(0, "--user=ada:word", "put", "denied", "v").err())
+                    .contains("permission denied");
 
             assertThat(recover(data(group, 1), "--timeout=1ms").err()).contains("in use by a server; stop it first");
             group.member(0).kill();
@@ -59,14 +60,16 @@ class RecoverTest {
 
             // One directory at a time, as on separate machines.
             String alone = recover(data(group, 1)).success();
-            assertThat(alone).contains("(m1, voter)", "No usable directory was given of: m0, m2.", "Nothing was changed");
+            assertThat(alone)
+                    .contains("(m1, voter)", "No usable directory was given of: m0, m2.", "Nothing was changed");
             assertThat(number(alone, "position: term \\d+, index "))
                     .isGreaterThan(number(alone, "applied: index "))
                     .isGreaterThan(number(recover(data(group, 2)).success(), "position: term \\d+, index "));
             String output = recover("--yes", data(group, 2), data(group, 1)).success();
             assertThat(output).contains("No acknowledged write", "Recovered " + data(group, 1));
             assertThat(recover(data(group, 1), data(group, 2)).err()).contains("of different clusters");
-            assertThat(Etcdutl.ours("check", setAside(group.member(1))).success()).contains("sound");
+            assertThat(Etcdutl.ours("check", setAside(group.member(1))).success())
+                    .contains("sound");
 
             group.start(1);
             assertThat(group.ctl(1, "get", "leased").err()).contains("user name is empty");
@@ -74,10 +77,14 @@ class RecoverTest {
             Client client = group.client(1);
             assertThat(client.status().getHeader().getClusterId()).isNotEqualTo(oldCluster);
             assertThat(client.revision()).isEqualTo(revision + BUMP);
-            assertThat(group.ctl(1, "get", "", "--prefix", "--keys-only").success().lines())
+            assertThat(group.ctl(1, "get", "", "--prefix", "--keys-only")
+                            .success()
+                            .lines())
                     .containsExactly("leased", "", "team/a", "");
             assertThat(client.timeToLive(lease).getKeysCount()).isOne();
-            assertThat(group.ctl(1, "watch", "leased", "--rev=" + (revision + 1)).err()).contains("compacted");
+            assertThat(group.ctl(1, "watch", "leased", "--rev=" + (revision + 1))
+                            .err())
+                    .contains("compacted");
 
             // The old members are a quorum of the old cluster, and do not reach the new one.
             group.start(0, 2);
@@ -109,7 +116,10 @@ class RecoverTest {
         String[] add = steps.get(0).split(" ");
         assertThat(add[1]).isEqualTo("--endpoints=" + group.member(1).clientUrl());
         group.changeUntilDone(1, Arrays.copyOfRange(add, 2, add.length));
-        group.member(member).withFlags(steps.get(1).replace("start it with", "--name=m" + member).split(" "));
+        group.member(member)
+                .withFlags(steps.get(1)
+                        .replace("start it with", "--name=m" + member)
+                        .split(" "));
         group.start(member);
         assertThat(steps.get(2)).contains("member promote ID");
         group.changeUntilDone(1, "member", "promote", group.id(member));
@@ -120,7 +130,12 @@ class RecoverTest {
     void shouldTurnAStandbyIntoACluster() {
         try (Group group = Group.found(directory, Group.ours())) {
             int standby = ReplicaTest.addReplica(group, "--replica");
-            Etcdutl.ours("quota", "set", "team/", "--max-keys=1", "--endpoints=" + group.member(0).target())
+            Etcdutl.ours(
+                            "quota",
+                            "set",
+                            "team/",
+                            "--max-keys=1",
+                            "--endpoints=" + group.member(0).target())
                     .success();
             group.client(standby).put("team/a", "v", 0);
             group.member(0).kill();
@@ -160,7 +175,8 @@ class RecoverTest {
                 assertThat(recover("--yes", data).out()).contains("if the member has --wal-dir, give it here too");
 
                 String output = recover("--yes", data, wal).success();
-                assertThat(number(output, "position: term \\d+, index ")).isGreaterThan(number(output, "applied: index "));
+                assertThat(number(output, "position: term \\d+, index "))
+                        .isGreaterThan(number(output, "applied: index "));
                 server.withProgram(next).start();
                 assertThat(client.values("k", "")).containsExactly(next.toString());
                 assertThat(client.revision()).isEqualTo(revision + BUMP);
@@ -169,7 +185,8 @@ class RecoverTest {
     }
 
     private static Command.Result recover(String... arguments) {
-        return Etcdutl.ours(Stream.concat(Stream.of("recover"), Stream.of(arguments)).toArray(String[]::new));
+        return Etcdutl.ours(
+                Stream.concat(Stream.of("recover"), Stream.of(arguments)).toArray(String[]::new));
     }
 
     private static String data(Group group, int member) {

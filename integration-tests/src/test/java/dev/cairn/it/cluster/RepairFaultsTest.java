@@ -50,7 +50,9 @@ class RepairFaultsTest {
                     "beforePublishing=panic",
                     "repairBeforePromote=panic")) {
                 member.startWith(terms).tryStart(LIMIT);
-                assertThat(member.awaitEnd(LIMIT)).as(terms + "\n" + member.logTail()).isEqualTo(EXIT_PANIC);
+                assertThat(member.awaitEnd(LIMIT))
+                        .as(terms + "\n" + member.logTail())
+                        .isEqualTo(EXIT_PANIC);
             }
             member.startWith("").start();
 
@@ -139,7 +141,8 @@ class RepairFaultsTest {
     /** {@code -Dcairn.repair.leader} names another leader than etcd, such as an earlier build of Cairn. */
     @Test
     void shouldReceiveTheStoreOfALeaderThatKnowsNoRepairs() throws Exception {
-        Path leader = Path.of(System.getProperty("cairn.repair.leader", Group.real().toString()));
+        Path leader =
+                Path.of(System.getProperty("cairn.repair.leader", Group.real().toString()));
         List<String> flags = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
         try (Group group = Group.found(directory, flags, leader, ours(), ours())) {
             group.client(0).putMany("many", 2500);
@@ -163,7 +166,8 @@ class RepairFaultsTest {
             int number = group.prepare(ours());
             ServerProcess replica = group.member(number);
             group.changeUntilDone("member", "add", "m1", "--learner", "--peer-urls=" + replica.peerUrl());
-            replica.withFlags(group.flags(number, "existing", FLAG, "--replica")).start();
+            replica.withFlags(group.flags(number, "existing", FLAG, "--replica"))
+                    .start();
             assertThat(replica.log()).as("an added member").doesNotContain("repair: ");
             String oldId = group.id(number);
 

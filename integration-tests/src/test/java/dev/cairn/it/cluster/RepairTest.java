@@ -76,7 +76,8 @@ class RepairTest {
                     + Long.toUnsignedString(Long.parseUnsignedLong(group.id(2), 16)) + "\"}";
             group.ctl(0, "user", "add", "root:secret").success();
             group.ctl(0, "user", "grant-role", "root", "root").success();
-            assertThat(Http.request(group.member(1), "POST", group.member(1).clientUrl() + "/v3/maintenance/alarm", alarm))
+            assertThat(Http.request(
+                            group.member(1), "POST", group.member(1).clientUrl() + "/v3/maintenance/alarm", alarm))
                     .startsWith("200");
             group.ctl(0, "auth", "enable").success();
 

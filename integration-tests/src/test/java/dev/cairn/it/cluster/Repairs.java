@@ -27,7 +27,8 @@ final class Repairs {
     /** Changes a byte of each {@link #VALUE} in the files of a folder of {@code member}. Returns whether there was one. */
     static boolean damage(ServerProcess member, String folder) throws IOException {
         boolean found = false;
-        try (Stream<Path> files = Files.list(member.dataDirectory().resolve("member").resolve(folder))) {
+        try (Stream<Path> files =
+                Files.list(member.dataDirectory().resolve("member").resolve(folder))) {
             for (Path file : files.filter(each -> each.toString().matches(".*(data\\.mdb|\\.wal)"))
                     .toList()) {
                 String content = Files.readString(file, StandardCharsets.ISO_8859_1);

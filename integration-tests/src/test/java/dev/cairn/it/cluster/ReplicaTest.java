@@ -75,8 +75,10 @@ class ReplicaTest {
             awaitPage(replica, "/health", "503 ", "RAFT NO LEADER");
             assertThat(watch.await(Group.LIMIT).err()).contains("no leader");
             assertThat(replica.page("/livez")).startsWith("200 ");
-            assertThat(group.ctl(number, "get", "k", "--consistency=s").success()).contains("old");
-            assertThat(group.ctl(number, "get", "k", "--command-timeout=1s").exit()).isNotZero();
+            assertThat(group.ctl(number, "get", "k", "--consistency=s").success())
+                    .contains("old");
+            assertThat(group.ctl(number, "get", "k", "--command-timeout=1s").exit())
+                    .isNotZero();
 
             group.signal(0, "CONT");
             awaitPage(replica, "/readyz", "200 ");
@@ -119,7 +121,8 @@ class ReplicaTest {
         Command holder = Command.start(Command.etcdctl(group.member(0), "lock", "mutex"));
         holder.awaitLines(1, Group.LIMIT);
         Command waiter = Command.start(Command.etcdctl(replica, "lock", "mutex", "echo", "locked"));
-        replica.await("a waiter", Group.LIMIT, () -> client.values("mutex/", "mutex0").size() == 2);
+        replica.await(
+                "a waiter", Group.LIMIT, () -> client.values("mutex/", "mutex0").size() == 2);
         holder.stop(Group.LIMIT);
         assertThat(waiter.await(Group.LIMIT).success()).contains("locked");
         group.awaitEqualStores();

@@ -120,8 +120,7 @@ final class Browser implements AutoCloseable {
 
     /** Waits for the state of the cluster at the top of the page, whether or not the view has loaded. */
     Browser seesAtTop(Duration limit, String pattern) {
-        await().atMost(limit)
-                .untilAsserted(() -> assertThat(textOf("header")).containsPattern(pattern));
+        await().atMost(limit).untilAsserted(() -> assertThat(textOf("header")).containsPattern(pattern));
         return this;
     }
 
@@ -129,7 +128,9 @@ final class Browser implements AutoCloseable {
     Browser pointAt(String path) {
         return retry(() -> {
             Map<String, Object> move = Map.of("type", "pointerMove", "x", 0, "y", 0, "origin", element(path));
-            post("/actions", Map.of("actions", List.of(Map.of("type", "pointer", "id", "mouse", "actions", List.of(move)))));
+            post(
+                    "/actions",
+                    Map.of("actions", List.of(Map.of("type", "pointer", "id", "mouse", "actions", List.of(move)))));
         });
     }
 

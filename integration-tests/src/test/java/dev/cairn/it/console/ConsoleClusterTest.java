@@ -25,8 +25,7 @@ class ConsoleClusterTest {
     @Test
     void shouldNameEachFaultOnTheFirstScreen(@TempDir Path directory) throws IOException {
         try (Browser browser = new Browser(directory);
-                Group group = Group.found(
-                        directory, List.of(), Group.ours(), Group.ours(), Programs.real("etcd"))) {
+                Group group = Group.found(directory, List.of(), Group.ours(), Group.ours(), Programs.real("etcd"))) {
             group.member(0).kill();
             group.member(0)
                     .withFlags(
@@ -84,14 +83,18 @@ class ConsoleClusterTest {
                     .input(new String(noise, StandardCharsets.ISO_8859_1))
                     .await(Duration.ofMinutes(1));
         } while (put.out().contains("OK"));
-        browser.seesAtTop(PROMPT, "(?s)Critical.*NOSPACE").click("Cluster").sees("Raised by").picture("alarm");
+        browser.seesAtTop(PROMPT, "(?s)Critical.*NOSPACE")
+                .click("Cluster")
+                .sees("Raised by")
+                .picture("alarm");
         browser.click("Runbook").sees("alarm disarm").click("Close");
         group.ctlUntilDone(0, "del", "/large");
         browser.click("Compact").type("revision", revision(group)).type("confirmation", "compact" + Browser.ENTER);
         browser.sees("no alarms");
 
         browser.evaluate("fetch('api/maintenance/alarm', {method: 'POST', body: JSON.stringify("
-                + "{action: 'ACTIVATE', alarm: 'CORRUPT', memberID: String(0x" + group.id(2) + "n)})}).then(r => r.ok)");
+                + "{action: 'ACTIVATE', alarm: 'CORRUPT', memberID: String(0x" + group.id(2)
+                + "n)})}).then(r => r.ok)");
         browser.seesAtTop(PROMPT, "(?s)Critical.*CORRUPT")
                 .click("Disarm")
                 .type("confirmation", "disarm" + Browser.ENTER)

@@ -88,7 +88,11 @@ class ConsoleTest {
                 + browser.evaluate("performance.getEntriesByName('keys-shown')[0].startTime") + " ms");
         assertThat(bytes).isBetween(1L, 300_000L);
 
-        browser.seesPattern("many/\\s+1,000,0\\d\\d keys").click("many/").sees("1000199").click("More").sees("1000399");
+        browser.seesPattern("many/\\s+1,000,0\\d\\d keys")
+                .click("many/")
+                .sees("1000199")
+                .click("More")
+                .sees("1000399");
         browser.type("search", "v999999").click("in values too").click("Show").sees("/many/1999999");
         site.put("user:ada:mail", "ada@example.org");
         open("#keys?prefix=user:&separator=:")
@@ -120,7 +124,10 @@ class ConsoleTest {
         assertThat(browser.click("password").sees("Reveal").text()).doesNotContain("hunter2");
         browser.click("Reveal").sees("hunter2");
         site.put("/registry/crd", "{\"metadata\":{\"managedFields\":[{\"manager\":\"kubectl\"}],\"name\":\"a\"}}");
-        assertThat(open("#keys?key=/registry/crd").sees("managedFields", "\"name\"").text()).doesNotContain("kubectl");
+        assertThat(open("#keys?key=/registry/crd")
+                        .sees("managedFields", "\"name\"")
+                        .text())
+                .doesNotContain("kubectl");
         browser.clickAt("//pre//summary").sees("kubectl");
         open("#keys?key=/registry/pods/shop/web-0")
                 .sees(
@@ -222,7 +229,10 @@ class ConsoleTest {
         browser.click("Restore")
                 .click("Restore")
                 .sees("Restored 298 keys; skipped 1 that had a lease and 1 that exist again", "2 deleted keys");
-        assertThat(site.values("/gone/")).startsWith("newer").containsAll(before.subList(1, 299)).hasSize(299);
+        assertThat(site.values("/gone/"))
+                .startsWith("newer")
+                .containsAll(before.subList(1, 299))
+                .hasSize(299);
         site.ctl("lease revoke " + lease);
     }
 
@@ -254,7 +264,9 @@ class ConsoleTest {
         Path other = Files.writeString(directory.resolve("other.json"), "{\"kvs\":[{\"key\":\"a b\"}]}");
         review(other).sees("other.json is not", "entry 1").click("Cancel");
         site.put(prefix + "000", "changed");
-        review(ofEtcdctl).sees("0 new, 1 different, 9 unchanged", "- changed", "+ v500000").picture("import");
+        review(ofEtcdctl)
+                .sees("0 new, 1 different, 9 unchanged", "- changed", "+ v500000")
+                .picture("import");
         browser.click("Import").sees("Imported 0 keys, skipped 10");
         review(ofEtcdctl).clickAt("//input[@name='replace']").click("Import").sees("Imported 1 key,");
 
@@ -281,7 +293,9 @@ class ConsoleTest {
         browser.sees("2 events", "/live/worker-1", "ready").picture("watch");
         assertThat(browser.text()).doesNotContain("hidden");
 
-        browser.click("Leases").seesPattern("/live/worker-1\\s+5\\d\\d s\\s+600 s").picture("leases");
+        browser.click("Leases")
+                .seesPattern("/live/worker-1\\s+5\\d\\d s\\s+600 s")
+                .picture("leases");
         browser.type("search", "nothing" + Browser.ENTER).sees("No leases");
         browser.type("search", lease + Browser.ENTER).sees("1 lease");
         browser.type("search", "worker" + Browser.ENTER)
@@ -351,15 +365,25 @@ class ConsoleTest {
         assertThat(site.ctl("user get ada")).contains("reader");
 
         if (secured) {
-            open("#usage?prefix=/app/").click("New quota").type("max_keys", "7" + Browser.ENTER).sees("1 of 7");
-            logIn(browser.click("Log out"), "ada", "pass").sees("You may read", "1 of 7").picture("tenant");
+            open("#usage?prefix=/app/")
+                    .click("New quota")
+                    .type("max_keys", "7" + Browser.ENTER)
+                    .sees("1 of 7");
+            logIn(browser.click("Log out"), "ada", "pass")
+                    .sees("You may read", "1 of 7")
+                    .picture("tenant");
             assertThat(browser.textOf("nav")).contains("Keys", "Leases").doesNotContain("Audit", "Users", "Clients");
             assertThat(browser.click("Keys").click("color").sees("green").text())
                     .doesNotContain("Edit", "Import", "denied");
             for (String view : List.of("#audit", "#leases", "#deleted", "#cluster")) {
                 assertThat(open(view).sees("As of").text()).doesNotContain("denied", "Compact");
             }
-            for (String view : List.of("#keys?key=/many/1000000", "#usage?prefix=/", "#deleted?prefix=/", "#leases?prefix=/", "#watch?prefix=/")) {
+            for (String view : List.of(
+                    "#keys?key=/many/1000000",
+                    "#usage?prefix=/",
+                    "#deleted?prefix=/",
+                    "#leases?prefix=/",
+                    "#watch?prefix=/")) {
                 assertThat(open(view).sees("permission denied").text()).doesNotContain("v0", "1,000,000");
             }
             logIn(browser.click("Log out"), "root", "secret").sees("root at");

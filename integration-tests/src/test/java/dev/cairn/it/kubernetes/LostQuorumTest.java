@@ -2,15 +2,15 @@ package dev.cairn.it.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
-import java.time.Duration;
-import dev.cairn.it.process.Command;
 import com.google.gson.JsonObject;
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -37,7 +37,9 @@ class LostQuorumTest {
             ServerProcess survivor = plane.members().get(0);
             Path copy = directory.resolve("copy");
             survivor.signal("STOP");
-            Command.run(List.of("cp", "-a", survivor.dataDirectory().toString(), copy.toString()), Duration.ofMinutes(1))
+            Command.run(
+                            List.of("cp", "-a", survivor.dataDirectory().toString(), copy.toString()),
+                            Duration.ofMinutes(1))
                     .success();
             survivor.signal("CONT");
             create(plane, ALL, "lost");
@@ -46,7 +48,8 @@ class LostQuorumTest {
             survivor.kill();
             Files.move(copy, survivor.withoutData().dataDirectory());
 
-            Etcdutl.ours("recover", "--yes", survivor.dataDirectory().toString()).success();
+            Etcdutl.ours("recover", "--yes", survivor.dataDirectory().toString())
+                    .success();
             survivor.start();
 
             awaitCached(plane, "kept");

@@ -62,7 +62,8 @@ class DamageDetectionTest {
             crashTwice(server);
             assertThat(server.tryStart(LIMIT)).endsWith("exit code 1");
             assertThat(server.logTail()).contains("but there is a page at offset", DAMAGED);
-            Command.Result check = Command.etcdutl("check", server.dataDirectory().toString());
+            Command.Result check =
+                    Command.etcdutl("check", server.dataDirectory().toString());
             assertThat(check.exit()).isOne();
         }
     }
@@ -71,9 +72,12 @@ class DamageDetectionTest {
     void shouldTellALostLogFromAMistypedFlag() throws IOException {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory)) {
             server.terminate(LIMIT);
-            assertThat(server.withFlags("--wal-dir=" + directory.resolve("typo")).tryStart(LIMIT))
+            assertThat(server.withFlags("--wal-dir=" + directory.resolve("typo"))
+                            .tryStart(LIMIT))
                     .isNotNull();
-            assertThat(server.logTail()).contains("check --data-dir and --wal-dir").doesNotContain(DAMAGED);
+            assertThat(server.logTail())
+                    .contains("check --data-dir and --wal-dir")
+                    .doesNotContain(DAMAGED);
             Files.move(server.dataDirectory().resolve("member/wal"), directory.resolve("lost"));
             assertThat(server.withFlags().tryStart(LIMIT)).isNotNull();
             assertThat(server.logTail()).contains(DAMAGED);

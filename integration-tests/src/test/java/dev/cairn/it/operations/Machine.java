@@ -94,7 +94,8 @@ final class Machine implements AutoCloseable {
         Files.createSymbolicLink(directory.resolve("cairn"), release);
         Path bin = Files.createDirectory(directory.resolve("bin"));
         Files.createSymbolicLink(bin.resolve("etcdctl"), Programs.real("etcdctl"));
-        for (var script : Map.of("systemctl", SYSTEMCTL, "journalctl", JOURNALCTL).entrySet()) {
+        for (var script :
+                Map.of("systemctl", SYSTEMCTL, "journalctl", JOURNALCTL).entrySet()) {
             Files.setPosixFilePermissions(
                     Files.writeString(bin.resolve(script.getKey()), script.getValue()),
                     PosixFilePermissions.fromString("rwx------"));

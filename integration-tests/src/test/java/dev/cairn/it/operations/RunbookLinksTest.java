@@ -28,7 +28,8 @@ class RunbookLinksTest {
     @Test
     void shouldHaveAConstantForEachSection() throws IOException {
         assertThat(Arrays.stream(Runbook.values()).map(Runbook::anchor))
-                .containsExactlyInAnyOrderElementsOf(RunbookPage.read().sections().keySet());
+                .containsExactlyInAnyOrderElementsOf(
+                        RunbookPage.read().sections().keySet());
     }
 
     @Test

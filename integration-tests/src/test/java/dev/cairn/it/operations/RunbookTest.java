@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import org.junit.jupiter.api.function.Executable;
-import java.util.stream.Stream;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
@@ -19,11 +17,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -183,7 +183,8 @@ class RunbookTest {
             shell(other, "move_data_away");
             run("replace-a-member", 1, other).success();
         }
-        eventually(() -> assertThat(run("lost-quorum", 2, a).success()).contains(a.clientUrl, b.clientUrl, c.clientUrl));
+        eventually(
+                () -> assertThat(run("lost-quorum", 2, a).success()).contains(a.clientUrl, b.clientUrl, c.clientUrl));
     }
 
     private static void assertVoter(Command.Result line, String oldId) {

@@ -101,7 +101,8 @@ public final class QuotaCheck {
     private void checkHistory(ByteString key) throws KvException {
         for (var account = quotas.innermost(key); account != null; account = account.enclosing) {
             if (isHistoryFull(account)) {
-                throw refusal(account, account.quota.getMaxHistoryBytes() + " bytes of history; a compaction makes room");
+                throw refusal(
+                        account, account.quota.getMaxHistoryBytes() + " bytes of history; a compaction makes room");
             }
         }
     }
@@ -160,7 +161,8 @@ public final class QuotaCheck {
         return limit;
     }
 
-    private static @Nullable String exceededLimit(PrefixQuotas.Account account, long moreKeys, long moreBytes, boolean creates) {
+    private static @Nullable String exceededLimit(
+            PrefixQuotas.Account account, long moreKeys, long moreBytes, boolean creates) {
         PrefixQuota quota = account.quota;
         if (exceeds(account.keys.get(), moreKeys, quota.getMaxKeys())) {
             return quota.getMaxKeys() + " keys";

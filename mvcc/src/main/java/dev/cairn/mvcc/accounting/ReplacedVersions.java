@@ -104,9 +104,8 @@ final class ReplacedVersions {
                 ByteString key = keys.key();
                 // Taken anew in each view, because the store may have been replaced by one with other ids.
                 Revision id = KeyState.idAt(keys.value());
-                Revision at = nextVersion != null && key.equals(nextKey)
-                        ? nextVersion
-                        : KeyState.revisionAt(keys.value());
+                Revision at =
+                        nextVersion != null && key.equals(nextKey) ? nextVersion : KeyState.revisionAt(keys.value());
                 do {
                     if (left-- == 0) {
                         nextKey = key;

@@ -3,15 +3,9 @@ package dev.cairn.mvcc.accounting;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.Revision;
-import dev.cairn.mvcc.backend.Cursor;
-import dev.cairn.mvcc.format.KeyState;
-import dev.cairn.mvcc.format.Layout;
-import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
-import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package dev.cairn.mvcc.store;
 
-import dev.cairn.mvcc.inspection.StoreScrub;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.mvcc.AppliedState;
@@ -36,6 +35,7 @@ import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.index.BufferedIndex;
 import dev.cairn.mvcc.index.KeyCounts;
+import dev.cairn.mvcc.inspection.StoreScrub;
 import dev.cairn.mvcc.overlay.OverlayGeneration;
 import dev.cairn.mvcc.range.KeyReader;
 import dev.cairn.mvcc.range.RangeQuery;

@@ -156,8 +156,7 @@ class PrefixAccountingTest {
                 });
             }
         }
-        boolean permitted = quotas.values().stream()
-                .allMatch(quota -> keeps(quota, after, txnChanges));
+        boolean permitted = quotas.values().stream().allMatch(quota -> keeps(quota, after, txnChanges));
         assertThat(execute(txn.build())).as("seed %s", seed).isEqualTo(permitted);
         if (permitted) {
             live = after;
@@ -193,12 +192,15 @@ class PrefixAccountingTest {
                 && (quota.getMaxBytes() == 0
                         || bytes(after) <= Math.max(bytes(before), quota.getMaxBytes())
                         || withinMargin)
-                && (quota.getMaxHistoryBytes() == 0 || !puts || history(quota.getPrefix()) < quota.getMaxHistoryBytes());
+                && (quota.getMaxHistoryBytes() == 0
+                        || !puts
+                        || history(quota.getPrefix()) < quota.getMaxHistoryBytes());
     }
 
     private long history(ByteString prefix) {
         return changes.stream()
-                .filter(change -> change.revision() > store.compactedRevision() && change.key().startsWith(prefix))
+                .filter(change -> change.revision() > store.compactedRevision()
+                        && change.key().startsWith(prefix))
                 .mapToLong(Change::historyBytes)
                 .sum();
     }
@@ -224,7 +226,8 @@ class PrefixAccountingTest {
                         .setBytes(bytes(under(live, quota.getPrefix()))))
                 .map(usage -> usage.getQuota().getMaxHistoryBytes() == 0
                         ? usage.build()
-                        : usage.setHistoryBytes(history(usage.getQuota().getPrefix())).build())
+                        : usage.setHistoryBytes(history(usage.getQuota().getPrefix()))
+                                .build())
                 .toList();
         assertThat(store.quotas().list()).as("seed %s", seed).isEqualTo(expected);
     }

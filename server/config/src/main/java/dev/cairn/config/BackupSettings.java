@@ -1,9 +1,9 @@
 package dev.cairn.config;
 
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of scheduled backups. Immutable.
@@ -15,7 +15,13 @@ import java.time.Duration;
  * @param archive whether the revisions between full backups are kept too
  * @param upload null if backups stay in the directory
  */
-public record BackupSettings(Path directory, Duration interval, long retention, long bytesPerSecond, boolean archive, @Nullable UploadSettings upload) {
+public record BackupSettings(
+        Path directory,
+        Duration interval,
+        long retention,
+        long bytesPerSecond,
+        boolean archive,
+        @Nullable UploadSettings upload) {
     /** Empty without {@code --backup-dir}. The values must have been validated. */
     static Optional<BackupSettings> of(Values values) {
         String directory = values.get(Options.BACKUP_DIR);

@@ -84,8 +84,8 @@ public record BucketUrl(
         for (String parameter : query.split("&")) {
             String[] pair = parameter.split("=", 2);
             if (!PARAMETERS.contains(pair[0])) {
-                throw invalid("unknown parameter " + GoText.quote(pair[0]) + "; there are "
-                        + String.join(", ", PARAMETERS));
+                throw invalid(
+                        "unknown parameter " + GoText.quote(pair[0]) + "; there are " + String.join(", ", PARAMETERS));
             }
             if (pair.length == 1 || pair[1].isEmpty() || given.put(pair[0], decode(pair[0], pair[1])) != null) {
                 throw invalid(pair[0] + " must have one value");

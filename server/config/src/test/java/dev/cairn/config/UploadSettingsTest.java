@@ -27,7 +27,10 @@ class UploadSettingsTest {
         BucketUrl url = BucketUrl.parse("s3://b/p");
         String flags = "--backup-dir=/b --backup-url=s3://b/p --backup-retention=3";
         assertThat(backups(flags).upload()).isEqualTo(new UploadSettings(url, Duration.ofMinutes(1), 3, null));
-        assertThat(backups(flags + " --backup-upload-retention=0 --backup-key-file=/k --backup-archive --backup-upload-interval=5s").upload())
+        assertThat(backups(
+                                flags
+                                        + " --backup-upload-retention=0 --backup-key-file=/k --backup-archive --backup-upload-interval=5s")
+                        .upload())
                 .isEqualTo(new UploadSettings(url, Duration.ofSeconds(5), 0, Path.of("/k")));
     }
 
@@ -49,9 +52,12 @@ class UploadSettingsTest {
     void shouldReadUrls() throws ConfigException {
         assertThat(BucketUrl.parse("s3://b/")).isEqualTo(new BucketUrl("b", "", null, null, false, null));
         assertThat(BucketUrl.parse("s3://b//a b/ü+%/?endpoint=http://127.0.0.1:1&region=auto&ca-file=/a%26b+c"))
-                .isEqualTo(new BucketUrl("b", "a b/ü+%", URI.create("http://127.0.0.1:1"), "auto", true, Path.of("/a&b+c")))
+                .isEqualTo(new BucketUrl(
+                        "b", "a b/ü+%", URI.create("http://127.0.0.1:1"), "auto", true, Path.of("/a&b+c")))
                 .hasToString("s3://b/a b/ü+%");
-        assertThat(BucketUrl.parse("s3://b?endpoint=https://localhost&path-style=false").pathStyle()).isFalse();
+        assertThat(BucketUrl.parse("s3://b?endpoint=https://localhost&path-style=false")
+                        .pathStyle())
+                .isFalse();
     }
 
     @ParameterizedTest
@@ -68,12 +74,15 @@ class UploadSettingsTest {
         "s3://b?ca-file=%, as %25"
     })
     void shouldRefuseAUrlWithoutRepeatingSecrets(String url, String reason) {
-        assertThatThrownBy(() -> BucketUrl.parse(url)).hasMessageContaining(reason).hasMessageNotContaining("secret");
+        assertThatThrownBy(() -> BucketUrl.parse(url))
+                .hasMessageContaining(reason)
+                .hasMessageNotContaining("secret");
     }
 
     @Test
     void shouldReadOrRefuseAnyUrl() {
-        List<String> words = List.of("b", "/", "?", "&", "=", "%", "%00", "..", "endpoint=", "ca-file=", "http://", "[", " ");
+        List<String> words =
+                List.of("b", "/", "?", "&", "=", "%", "%00", "..", "endpoint=", "ca-file=", "http://", "[", " ");
         Random random = new Random(1);
         for (int i = 0; i < 20_000; i++) {
             StringBuilder text = new StringBuilder(random.nextBoolean() ? "s3://" : "s3://b?");

@@ -1,10 +1,10 @@
 package dev.cairn.etcdutl;
 
-import java.util.List;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.member.audit.AuditVerifier;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

@@ -1,7 +1,5 @@
 package dev.cairn.etcdutl;
 
-import java.util.stream.Stream;
-
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
@@ -22,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** The options with which etcdctl reaches a cluster, and calls with them. Confined to the main thread. */
@@ -53,7 +52,10 @@ final class ClusterConnection {
     @Option(names = "--password", description = "Password of the user.")
     private String password = variable("PASSWORD");
 
-    @Option(names = "--command-timeout", paramLabel = "DURATION", description = "Limit for each call (default: 5m; 7s for doctor).")
+    @Option(
+            names = "--command-timeout",
+            paramLabel = "DURATION",
+            description = "Limit for each call (default: 5m; 7s for doctor).")
     private String timeout = "";
 
     private final Duration defaultLimit;

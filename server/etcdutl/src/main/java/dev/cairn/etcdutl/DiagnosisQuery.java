@@ -1,27 +1,27 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.proto.cairnpb.AdminGrpc;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.ArrayList;
-import java.util.concurrent.BlockingQueue;
 import dev.cairn.config.ConfigException;
-import dev.cairn.proto.cairnpb.Diagnosis;
-import java.time.Duration;
-import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.member.diagnosis.FindingKind;
-import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import io.grpc.ManagedChannel;
-import java.util.Map;
+import dev.cairn.proto.cairnpb.AdminGrpc;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.NoArguments;
-import org.jspecify.annotations.Nullable;
-import java.io.PrintWriter;
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gets a diagnosis from a cluster that may be in any state. Confined to the main thread.
@@ -132,7 +132,8 @@ final class DiagnosisQuery {
         for (Reply reply : replies) {
             boolean late = reply.status().getCode() == Status.Code.DEADLINE_EXCEEDED;
             responded |= !late && reply.status().getCode() != Status.Code.UNAVAILABLE;
-            reasons.add(reply.endpoint() + ": " + (late ? "no response in time" : ClusterConnection.reason(reply.status())));
+            reasons.add(reply.endpoint() + ": "
+                    + (late ? "no response in time" : ClusterConnection.reason(reply.status())));
         }
         if (responded) {
             throw new CommandException(String.join("; ", reasons), CommandException.FAILURE);

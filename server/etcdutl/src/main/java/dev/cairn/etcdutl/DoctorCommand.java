@@ -1,22 +1,21 @@
 package dev.cairn.etcdutl;
 
-import java.util.concurrent.Callable;
-import picocli.CommandLine;
-import dev.cairn.proto.cairnpb.Diagnosis;
-import dev.cairn.member.diagnosis.DiagnosisText;
-import java.time.Duration;
-import dev.cairn.proto.cairnpb.Finding;
-import dev.cairn.telemetry.logging.HumanBytes;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
-import java.util.List;
-import java.util.Locale;
+import dev.cairn.member.diagnosis.DiagnosisText;
+import dev.cairn.member.diagnosis.Texts;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.MemberReport;
-import java.io.PrintWriter;
-import dev.cairn.member.diagnosis.Texts;
 import dev.cairn.proto.cairnpb.Vitals;
-
+import dev.cairn.telemetry.logging.HumanBytes;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code etcdutl doctor}: prints what is wrong with a running cluster, and what to do. */
@@ -113,9 +112,8 @@ final class DoctorCommand implements Callable<Integer> {
         json.field("kind", finding.getKind()).field("severity", word(finding.getSeverity()));
         json.field("summary", finding.getSummary());
         json.name("members")
-                .strings(finding.getMembersList().stream()
-                        .map(Long::toHexString)
-                        .toList());
+                .strings(
+                        finding.getMembersList().stream().map(Long::toHexString).toList());
         json.name("evidence").strings(finding.getEvidenceList());
         json.field("advice", finding.getAdvice()).field("runbook", DiagnosisText.link(finding));
         json.endObject();

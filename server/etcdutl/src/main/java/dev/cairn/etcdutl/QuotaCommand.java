@@ -1,10 +1,9 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.KeyText;
-import dev.cairn.mvcc.accounting.PrefixQuotas;
+import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaUsage;
@@ -28,8 +27,17 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class QuotaCommand {
-    private static final List<String> TITLES =
-            List.of("PREFIX", "KEYS", "SOFT KEYS", "MAX KEYS", "BYTES", "SOFT BYTES", "MAX BYTES", "MARGIN", "HISTORY", "MAX HISTORY");
+    private static final List<String> TITLES = List.of(
+            "PREFIX",
+            "KEYS",
+            "SOFT KEYS",
+            "MAX KEYS",
+            "BYTES",
+            "SOFT BYTES",
+            "MAX BYTES",
+            "MARGIN",
+            "HISTORY",
+            "MAX HISTORY");
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,18}(?:\\.[0-9]+)?) ?(?:([KMGT])(I?))?B?");
 
     @CommandLine.Spec

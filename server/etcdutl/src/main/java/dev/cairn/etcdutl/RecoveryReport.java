@@ -46,7 +46,8 @@ final class RecoveryReport {
                 String warning = own && alarm.getAlarm() == AlarmType.CORRUPT
                         ? "; the data of this member differs from the others', so prefer another directory"
                         : "";
-                out.println("  alarm: " + alarm.getAlarm() + " of " + MemberIdentity.hex(alarm.getMemberID()) + warning);
+                out.println(
+                        "  alarm: " + alarm.getAlarm() + " of " + MemberIdentity.hex(alarm.getMemberID()) + warning);
             }
         }
         survivor.problems().forEach(problem -> out.println("  NOT USABLE: " + problem));
@@ -75,7 +76,8 @@ final class RecoveryReport {
         } else {
             out.println("  Writes that the cluster has acknowledged after " + end + ".");
             for (Survivor newer : plan.newerButUnusable()) {
-                out.println("  The log of " + newer.dataDir() + " goes on to " + newer.position().orElseThrow() + ".");
+                out.println("  The log of " + newer.dataDir() + " goes on to "
+                        + newer.position().orElseThrow() + ".");
             }
             List<Member> unseen = others(plan.unseen(), founder);
             if (!unseen.isEmpty()) {
@@ -112,7 +114,8 @@ final class RecoveryReport {
     }
 
     private void setAside(List<Path> directories) {
-        out.println("The old files are in " + directories.stream().map(Path::toString).collect(joining(" and "))
+        out.println("The old files are in "
+                + directories.stream().map(Path::toString).collect(joining(" and "))
                 + "; delete them when the cluster is whole.");
         out.println();
     }

@@ -1,17 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.telemetry.metrics.UploadMetrics;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import java.util.ArrayList;
-import dev.cairn.proto.cairnpb.Vitals;
-import dev.cairn.rpc.DiagnosisCalls;
-import dev.cairn.member.thread.Watchdog;
-import dev.cairn.member.diagnosis.LargestPrefixes;
-import dev.cairn.member.diagnosis.SelfObserver;
-import dev.cairn.member.diagnosis.Timeline;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
 import dev.cairn.config.Release;
@@ -21,21 +9,33 @@ import dev.cairn.member.accounting.PrefixMonitor;
 import dev.cairn.member.accounting.QuotaResumption;
 import dev.cairn.member.api.EtcdVersion;
 import dev.cairn.member.audit.AuditLog;
+import dev.cairn.member.diagnosis.LargestPrefixes;
+import dev.cairn.member.diagnosis.SelfObserver;
+import dev.cairn.member.diagnosis.Timeline;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
+import dev.cairn.member.thread.Watchdog;
 import dev.cairn.proto.cairnpb.MemberReport;
 import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.proto.cairnpb.Sample;
+import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.rpc.AdminService;
+import dev.cairn.rpc.DiagnosisCalls;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.telemetry.metrics.UploadMetrics;
 import dev.cairn.threads.ThreadOwner;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects accounting, audit and reports with a member. Created and closed by one thread; its parts are thread-safe.
@@ -80,8 +80,14 @@ final class Administration implements AutoCloseable {
         observer = new SelfObserver(config, core, metrics, stall);
         timeline = observer.timeline();
         host = new HostVitals(config, pages);
-        backupIntervalSeconds = config.backups().map(each -> each.interval().toSeconds()).orElse(0L);
-        monitor = new PrefixMonitor(core.stateMachine().store(), config.accountingPrefixes(), core.accessControl().access()::isOn, metrics.prefixes, scans);
+        backupIntervalSeconds =
+                config.backups().map(each -> each.interval().toSeconds()).orElse(0L);
+        monitor = new PrefixMonitor(
+                core.stateMachine().store(),
+                config.accountingPrefixes(),
+                core.accessControl().access()::isOn,
+                metrics.prefixes,
+                scans);
         reports = new PeerReports(core.replication().cluster(), peers.client(), this::reportWithParts);
         quotas = new QuotaResumption(
                 core.stateMachine().store().quotas(),

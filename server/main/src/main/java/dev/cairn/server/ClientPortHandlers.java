@@ -1,7 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.member.diagnosis.DiagnosisText;
-import dev.cairn.proto.cairnpb.Diagnosis;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ConsoleMode;
 import dev.cairn.config.ServerConfig;
@@ -9,10 +7,12 @@ import dev.cairn.console.ConsoleHandler;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.diagnosis.DiagnosisText;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
+import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.telemetry.metrics.GrpcMetrics;
@@ -95,9 +95,11 @@ final class ClientPortHandlers {
     /** Only these URLs respond while a member that has just started waits for a quorum. */
     private Router metricsPages() {
         Router router = pages(Router.plain());
-        router.get("/diagnosis", request -> server.diagnosis()
-                .diagnose(Diagnosis.Detail.PUBLIC)
-                .thenApply(diagnosis -> HttpResponse.plain(200, DiagnosisText.of(diagnosis))));
+        router.get(
+                "/diagnosis",
+                request -> server.diagnosis()
+                        .diagnose(Diagnosis.Detail.PUBLIC)
+                        .thenApply(diagnosis -> HttpResponse.plain(200, DiagnosisText.of(diagnosis))));
         return router;
     }
 

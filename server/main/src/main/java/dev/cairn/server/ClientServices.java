@@ -1,6 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.rpc.ClientMeter;
 import dev.cairn.backup.SnapshotStreams;
 import dev.cairn.cluster.peer.MemberPromotion;
 import dev.cairn.cluster.peer.PeerLinks;
@@ -22,6 +21,7 @@ import dev.cairn.rpc.CallMeter;
 import dev.cairn.rpc.Caller;
 import dev.cairn.rpc.CallerProposer;
 import dev.cairn.rpc.ClientMetadata;
+import dev.cairn.rpc.ClientMeter;
 import dev.cairn.rpc.ClusterService;
 import dev.cairn.rpc.LeaderWatch;
 import dev.cairn.rpc.LearnerInterceptor;
@@ -77,7 +77,8 @@ final class ClientServices {
         ServerServiceDefinition kv = guarded(store.kv());
         ServerServiceDefinition watch = guarded(store.watch());
         ServerServiceDefinition lease = guarded(store.lease());
-        LocalCalls.Services local = new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), renewals);
+        LocalCalls.Services local =
+                new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), renewals);
         leaderWatch = new LeaderWatch(replication.status());
         interceptors = List.of(
                 new Caller.Interceptor(),

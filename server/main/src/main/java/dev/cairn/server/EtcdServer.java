@@ -1,15 +1,13 @@
 package dev.cairn.server;
 
-import dev.cairn.rpc.DiagnosisCalls;
-import dev.cairn.backup.remote.BackupBucket;
-import dev.cairn.backup.scrub.Scrub;
-import dev.cairn.backup.scrub.LastRun;
-import dev.cairn.member.api.Revocation;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.backup.OutgoingSnapshots;
 import dev.cairn.backup.install.IncomingSnapshots;
+import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.schedule.ScheduledBackups;
+import dev.cairn.backup.scrub.LastRun;
+import dev.cairn.backup.scrub.Scrub;
 import dev.cairn.cluster.bootstrap.Bootstrap;
 import dev.cairn.cluster.bootstrap.BootstrapServices;
 import dev.cairn.cluster.peer.PeerHashClient;
@@ -28,6 +26,7 @@ import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.audit.AuditLog;
@@ -60,6 +59,7 @@ import dev.cairn.member.thread.Watchdog;
 import dev.cairn.member.thread.WatchedLoop;
 import dev.cairn.member.version.VersionMonitor;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.rpc.DiagnosisCalls;
 import dev.cairn.rpc.WatchService;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -322,7 +322,8 @@ public final class EtcdServer implements AutoCloseable {
         return duties;
     }
 
-    private @Nullable ScheduledBackups scheduledBackups(@Nullable BackupBucket bucket, Metrics metrics, SecureRandom random) {
+    private @Nullable ScheduledBackups scheduledBackups(
+            @Nullable BackupBucket bucket, Metrics metrics, SecureRandom random) {
         return config.backups()
                 .map(settings -> new ScheduledBackups(
                         settings,

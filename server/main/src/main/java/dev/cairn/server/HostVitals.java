@@ -1,20 +1,20 @@
 package dev.cairn.server;
 
-import dev.cairn.transport.tls.CertificateExpiries;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import java.util.concurrent.Executor;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import dev.cairn.member.thread.NanoClock;
-import java.nio.file.Path;
-import dev.cairn.telemetry.metrics.ProcessMetrics;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.diagnosis.SharedResult;
-import java.util.concurrent.TimeUnit;
+import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.cairnpb.Vitals;
+import dev.cairn.telemetry.metrics.ProcessMetrics;
+import dev.cairn.transport.tls.CertificateExpiries;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The vitals that come from files: disk space, resident memory and certificates. They are read on request, on another

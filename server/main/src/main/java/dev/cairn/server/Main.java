@@ -1,9 +1,5 @@
 package dev.cairn.server;
 
-import org.jspecify.annotations.Nullable;
-import dev.cairn.peers.PeerRoutes;
-import dev.cairn.member.corruption.Damage;
-import dev.cairn.member.api.Runbook;
 import dev.cairn.cluster.discovery.DiscoveryAdvice;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.DiscoveryUrl;
@@ -17,9 +13,12 @@ import dev.cairn.dns.SystemNames;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.DiscoveryException;
+import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.corruption.Damage;
 import dev.cairn.member.thread.ThreadStacks;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.peers.PeerRoutes;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.logging.StartConfigurator;
 import dev.cairn.telemetry.systemd.ServiceManager;
@@ -35,6 +34,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -276,7 +276,10 @@ public final class Main {
                 member.server().close();
             } catch (RuntimeException e) {
                 // The last flush may meet the damage again. The files are closed nevertheless.
-                log.atWarn().setMessage("repair: failed to flush the damaged store").setCause(e).log();
+                log.atWarn()
+                        .setMessage("repair: failed to flush the damaged store")
+                        .setCause(e)
+                        .log();
             }
         }
         loops.close();
@@ -297,7 +300,9 @@ public final class Main {
 
     private static void stop(Logger log, AtomicBoolean stopping, ListeningMember member, EventLoops loops) {
         stopping.set(true);
-        loops.threads().newThread("etcd-deadline", () -> haltIfLate(log, new CountDownLatch(1))).start();
+        loops.threads()
+                .newThread("etcd-deadline", () -> haltIfLate(log, new CountDownLatch(1)))
+                .start();
         if (!member.server().removed().isDone()) {
             log.atInfo().log("received signal; shutting down");
         }

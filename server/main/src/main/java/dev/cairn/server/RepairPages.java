@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import dev.cairn.config.ServerConfig;
+import dev.cairn.json.JsonWriter;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;
@@ -8,7 +9,6 @@ import dev.cairn.transport.http.Router;
 import dev.cairn.transport.http.StatusHandlers;
 import dev.cairn.transport.net.ClientPort;
 import dev.cairn.transport.net.EventLoops;
-import dev.cairn.json.JsonWriter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -35,11 +35,15 @@ final class RepairPages implements AutoCloseable {
         StatusHandlers.addMetrics(router, () -> metrics.scrape(loader));
         router.get("/livez", page(() -> HttpResponse.plain(200, "ok\n")));
         router.get("/readyz", page(() -> HttpResponse.plain(503, "[-]repair failed: " + waitingFor.get() + "\n\n")));
-        router.get("/health", request -> CompletableFuture.completedFuture(
-                // Older manifests use this form as their liveness probe.
-                request.parameters().getOrDefault("serializable", List.of()).contains("true")
-                        ? HttpResponse.text(200, health(true, ""))
-                        : HttpResponse.plain(503, health(false, "REPAIR: " + waitingFor.get()) + "\n")));
+        router.get(
+                "/health",
+                request -> CompletableFuture.completedFuture(
+                        // Older manifests use this form as their liveness probe.
+                        request.parameters()
+                                        .getOrDefault("serializable", List.of())
+                                        .contains("true")
+                                ? HttpResponse.text(200, health(true, ""))
+                                : HttpResponse.plain(503, health(false, "REPAIR: " + waitingFor.get()) + "\n")));
         ClientPort port = ClientPort.bindMetrics(config, loops, router);
         port.serveMetrics();
         return new RepairPages(port);

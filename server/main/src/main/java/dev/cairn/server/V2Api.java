@@ -1,6 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
@@ -11,6 +10,7 @@ import dev.cairn.member.audit.AuditLog;
 import dev.cairn.member.thread.FairReads;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.Caller;
 import dev.cairn.rpc.CallerProposer;
 import dev.cairn.rpc.TracedProposer;
@@ -114,7 +114,9 @@ final class V2Api {
     private V3Store v3(Executor executor) {
         Credentials root = new Credentials(ROOT_TOKEN, null, executor);
         MemberCalls[] calls = new MemberCalls[1];
-        Caller.inContext(root).withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended)).run(() -> calls[0] = services.ofCurrentCaller());
+        Caller.inContext(root)
+                .withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended))
+                .run(() -> calls[0] = services.ofCurrentCaller());
         return new MemberV3Store(calls[0], core.replication().status(), executor, readers, audit);
     }
 }

@@ -1,8 +1,5 @@
 package dev.cairn.member;
 
-import dev.cairn.member.corruption.RepairGate;
-import dev.cairn.member.corruption.PeerHashes;
-import dev.cairn.member.corruption.MajorityCheck;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Completion;
@@ -14,6 +11,9 @@ import dev.cairn.member.compact.CompactionSchedule;
 import dev.cairn.member.corruption.CorruptionCheck;
 import dev.cairn.member.corruption.CorruptionDuty;
 import dev.cairn.member.corruption.LocalHashes;
+import dev.cairn.member.corruption.MajorityCheck;
+import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.corruption.RepairGate;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.Duty;
@@ -68,8 +68,7 @@ public final class Housekeeping implements AutoCloseable {
                 environment.versions(),
                 config.downgradeCheckTime().toNanos(),
                 now);
-        alarmRelease =
-                new NoSpaceAlarmRelease(stateMachine.quota(), stateMachine.alarms(), proposer, memberId, now);
+        alarmRelease = new NoSpaceAlarmRelease(stateMachine.quota(), stateMachine.alarms(), proposer, memberId, now);
         PeerHashes hashes = environment.hashes(replication.cluster(), timeout);
         majority = new MajorityCheck(
                 LocalHashes.of(store),

@@ -14,7 +14,6 @@ import dev.cairn.member.lease.LeaseRole;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.snapshot.ReceivedStores;
 import dev.cairn.member.snapshot.SnapshotDuty;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.Snapshot;

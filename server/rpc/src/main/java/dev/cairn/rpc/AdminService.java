@@ -1,11 +1,5 @@
 package dev.cairn.rpc;
 
-import dev.cairn.proto.cairnpb.EventsResponse;
-import dev.cairn.proto.cairnpb.ClientsResponse;
-import dev.cairn.proto.cairnpb.TimelineResponse;
-import dev.cairn.proto.cairnpb.TimelineRequest;
-import dev.cairn.proto.cairnpb.Diagnosis;
-import dev.cairn.member.diagnosis.Timeline;
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
@@ -17,8 +11,8 @@ import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.audit.RecentAudit;
+import dev.cairn.member.diagnosis.Timeline;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
@@ -28,6 +22,9 @@ import dev.cairn.proto.cairnpb.AuditTailRequest;
 import dev.cairn.proto.cairnpb.AuditTailResponse;
 import dev.cairn.proto.cairnpb.Author;
 import dev.cairn.proto.cairnpb.BrowseRequest;
+import dev.cairn.proto.cairnpb.ClientsResponse;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.EventsResponse;
 import dev.cairn.proto.cairnpb.HistoryRequest;
 import dev.cairn.proto.cairnpb.HistoryResponse;
 import dev.cairn.proto.cairnpb.IdentityResponse;
@@ -41,6 +38,8 @@ import dev.cairn.proto.cairnpb.QuotaListResponse;
 import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.proto.cairnpb.SearchRequest;
+import dev.cairn.proto.cairnpb.TimelineRequest;
+import dev.cairn.proto.cairnpb.TimelineResponse;
 import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.proto.cairnpb.UsageResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -74,7 +73,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
      * @param scans runs reads of the whole store
      */
     public AdminService(
-            Local member, MemberReports reports, RecentAudit audit, Timeline timeline, DiagnosisCalls diagnosis, Executor pages, Executor scans) {
+            Local member,
+            MemberReports reports,
+            RecentAudit audit,
+            Timeline timeline,
+            DiagnosisCalls diagnosis,
+            Executor pages,
+            Executor scans) {
         this.member = member;
         this.store = member.store();
         this.reports = reports;
@@ -175,7 +180,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
 
     /** Reads if the caller may read the whole range, and still may afterwards. */
-    private <R> void read(Operation operation, KeyRange range, Executor threads, Read<R> read, StreamObserver<?> call, Consumer<R> then) {
+    private <R> void read(
+            Operation operation,
+            KeyRange range,
+            Executor threads,
+            Read<R> read,
+            StreamObserver<?> call,
+            Consumer<R> then) {
         RangeRequest keys = requestOf(range);
         Consumer<AuthInfo> permitted = who -> Calls.runOn(threads, call, () -> {
             try {
@@ -217,7 +228,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         member.access().identify(Caller.current().credentials(), Calls.answering(call, who -> {
             List<QuotaUsage> readable = store.quotas().list().stream()
                     .filter(each -> member.access()
-                            .mayRead(who, requestOf(KeyRange.ofPrefix(each.getQuota().getPrefix()))))
+                            .mayRead(
+                                    who,
+                                    requestOf(KeyRange.ofPrefix(each.getQuota().getPrefix()))))
                     .toList();
             return QuotaListResponse.newBuilder().addAllQuotas(readable).build();
         }));

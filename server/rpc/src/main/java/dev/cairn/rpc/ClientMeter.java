@@ -1,28 +1,27 @@
 package dev.cairn.rpc;
 
+import com.google.protobuf.MessageLite;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.diagnosis.ClientTable;
-import io.grpc.Context;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
-import java.util.EnumSet;
-import io.grpc.ForwardingServerCall;
-import io.grpc.ForwardingServerCallListener;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import com.google.protobuf.MessageLite;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import java.util.Set;
-import io.grpc.Status;
-import dev.cairn.proto.etcdserverpb.TxnRequest;
-
 import dev.cairn.member.diagnosis.ClientTable.Client;
 import dev.cairn.member.diagnosis.ClientTable.Kind;
+import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import io.grpc.Context;
+import io.grpc.ForwardingServerCall;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Attributes calls to the rows of a {@link ClientTable}. It wraps streams itself; {@link CallMeter}, which wraps and
@@ -102,7 +101,8 @@ public final class ClientMeter {
 
     <Q, R> ServerCall.Listener<Q> startStream(ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
         Caller caller = Caller.current();
-        Client client = named(table.open(caller.connection(), caller.credentials().token()), caller, metadata);
+        Client client =
+                named(table.open(caller.connection(), caller.credentials().token()), caller, metadata);
         // Every transport cancels the context of a call that ends.
         Context.current().addListener(ended -> client.closeStream(), Runnable::run);
         var counted = new ForwardingServerCall.SimpleForwardingServerCall<Q, R>(call) {

@@ -1,36 +1,35 @@
 package dev.cairn.rpc;
 
+import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.diagnosis.ClientLoads;
-import dev.cairn.proto.cairnpb.ClientsResponse;
-import java.util.concurrent.CompletableFuture;
-import dev.cairn.member.api.Completion;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import dev.cairn.member.access.Credentials;
-import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.MemberReports;
+import dev.cairn.member.diagnosis.ClientLoads;
 import dev.cairn.member.diagnosis.Doctor;
 import dev.cairn.member.diagnosis.EventLog;
-import dev.cairn.proto.cairnpb.EventsResponse;
 import dev.cairn.member.diagnosis.LargestPrefixes;
-import java.util.List;
-import dev.cairn.proto.cairnpb.MemberOverview;
-import dev.cairn.member.api.MemberReports;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.proto.cairnpb.NoArguments;
-import dev.cairn.auth.Operation;
-import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.member.diagnosis.SharedResult;
-import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import dev.cairn.member.diagnosis.Texts;
-import java.util.concurrent.TimeUnit;
 import dev.cairn.member.diagnosis.Timeline;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.proto.cairnpb.ClientsResponse;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Diagnosis.Detail;
+import dev.cairn.proto.cairnpb.EventsResponse;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.NoArguments;
+import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.proto.cairnpb.TimelineRequest;
 import dev.cairn.proto.cairnpb.TimelineResponse;
 import dev.cairn.proto.cairnpb.UsageResponse;
-
-import dev.cairn.proto.cairnpb.Diagnosis.Detail;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * The calls of {@code cairnpb.Admin} that combine the reports of all members. Thread-safe; no call blocks or needs a
@@ -139,7 +138,8 @@ public final class DiagnosisCalls {
                 Calls.answer(call, value);
             } else {
                 Calls.refuse(
-                        call, Status.INTERNAL.withDescription(failure.toString()).asRuntimeException());
+                        call,
+                        Status.INTERNAL.withDescription(failure.toString()).asRuntimeException());
             }
         });
     }

@@ -1,7 +1,5 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.Revocation;
-import java.util.function.Consumer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
@@ -20,6 +18,7 @@ import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -39,6 +38,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

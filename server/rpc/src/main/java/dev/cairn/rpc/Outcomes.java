@@ -21,7 +21,8 @@ public final class Outcomes {
                     OUT_OF_RANGE,
                     FAILED_PRECONDITION,
                     UNIMPLEMENTED -> true;
-            default -> exceedsQuota(status) || EtcdError.TOO_MANY_REQUESTS.message().equals(status.getDescription());
+            default ->
+                exceedsQuota(status) || EtcdError.TOO_MANY_REQUESTS.message().equals(status.getDescription());
         };
     }
 

@@ -25,8 +25,8 @@ final class QuotaChange {
             StreamObserver<QuotaUsage> call) {
         // Once a kind of quota is in force, a member that is down must not prevent a change.
         Optional<String> withoutQuotas = first(members, each -> quotas.isEmpty() && !each.hasReport());
-        Optional<String> withoutExtended =
-                first(members, each -> !quotas.hasExtended() && !each.getReport().getExtendedQuotas());
+        Optional<String> withoutExtended = first(
+                members, each -> !quotas.hasExtended() && !each.getReport().getExtendedQuotas());
         if (QuotaRules.hasNegativeLimit(quota)) {
             refuse(call, Status.INVALID_ARGUMENT, "the limits of a quota must not be negative");
         } else if (withoutQuotas.isPresent()) {

@@ -1,6 +1,5 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.diagnosis.ClientTable;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
@@ -8,6 +7,7 @@ import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.diagnosis.ClientTable;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;

@@ -40,8 +40,9 @@ public final class KeysApi {
     public CompletionStage<Reply> serve(KeyRequest request, V3Store v3) {
         return outcome(request, v3).exceptionally(thrown -> {
             V3Failure failure = V3Failure.of(thrown);
-            ErrorCode code =
-                    failure.kind() == V3Failure.Kind.QUOTA_EXCEEDED ? ErrorCode.QUOTA_EXCEEDED : ErrorCode.RAFT_INTERNAL;
+            ErrorCode code = failure.kind() == V3Failure.Kind.QUOTA_EXCEEDED
+                    ? ErrorCode.QUOTA_EXCEEDED
+                    : ErrorCode.RAFT_INTERNAL;
             return refused(new V2Error(code, failure.text(), 0));
         });
     }

@@ -107,7 +107,8 @@ final class WriteRequest {
         }
         if (failure != null) {
             // If the outcome is unknown, the node may use the lease, so the lease is left to expire.
-            if (V3Failure.isOf(failure, V3Failure.Kind.QUOTA_EXCEEDED) || V3Failure.isOf(failure, V3Failure.Kind.REFUSED)) {
+            if (V3Failure.isOf(failure, V3Failure.Kind.QUOTA_EXCEEDED)
+                    || V3Failure.isOf(failure, V3Failure.Kind.REFUSED)) {
                 dropLease();
             }
             return CompletableFuture.failedFuture(failure);

@@ -1,15 +1,15 @@
 package dev.cairn.files;
 
-import java.util.stream.Stream;
-import java.util.Comparator;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.nio.file.NotDirectoryException;
-import java.nio.file.LinkOption;
-import java.nio.file.Files;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.stream.Stream;
 
 /** Directory operations that the JDK lacks. Stateless. */
 public final class Directories {

@@ -1,6 +1,5 @@
 package dev.cairn.backup.check;
 
-import dev.cairn.mvcc.backend.lmdb.PageCheck;
 import dev.cairn.backup.directory.StoppedMember;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.StartException;
@@ -10,6 +9,7 @@ import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.BackendException;
+import dev.cairn.mvcc.backend.lmdb.PageCheck;
 import dev.cairn.mvcc.inspection.StoreInspection;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;

@@ -1,7 +1,7 @@
 package dev.cairn.backup.directory;
 
-import dev.cairn.member.api.Runbook;
 import dev.cairn.files.FileFailures;
+import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,8 +1,8 @@
 package dev.cairn.backup.directory;
 
-import dev.cairn.member.api.StartException;
-import dev.cairn.member.api.Runbook;
 import com.google.protobuf.ByteString;
+import dev.cairn.member.api.Runbook;
+import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
@@ -34,8 +34,7 @@ public final class ForceNewCluster {
      * @param unapplied the entries after the applied index
      * @throws StartException when this member is a learner, so that no voter would be left
      */
-    public static List<Entry> entries(
-            Cluster.View applied, List<Entry> unapplied, long self, long term, long lastIndex)
+    public static List<Entry> entries(Cluster.View applied, List<Entry> unapplied, long self, long term, long lastIndex)
             throws StartException {
         Member member = applied.member(self);
         boolean learner = member != null && member.learner();

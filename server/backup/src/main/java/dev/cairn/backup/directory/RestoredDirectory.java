@@ -1,10 +1,10 @@
 package dev.cairn.backup.directory;
 
-import dev.cairn.files.Directories;
 import dev.cairn.backup.DatabaseWriter;
 import dev.cairn.backup.SnapshotRestore;
 import dev.cairn.backup.TableSource;
 import dev.cairn.backup.WorkProgress;
+import dev.cairn.files.Directories;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;

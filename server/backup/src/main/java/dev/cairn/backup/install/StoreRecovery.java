@@ -1,19 +1,19 @@
 package dev.cairn.backup.install;
 
-import dev.cairn.files.FileFailures;
-import dev.cairn.mvcc.InvalidContentException;
-import dev.cairn.bbolt.BoltException;
-import dev.cairn.member.api.DamagedMemberException;
-import dev.cairn.backup.scrub.LastRun;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import dev.cairn.backup.scrub.LastRun;
+import dev.cairn.bbolt.BoltException;
 import dev.cairn.files.Directories;
+import dev.cairn.files.FileFailures;
 import dev.cairn.files.RetiredFile;
+import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.api.V2Entry;
 import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;

@@ -1,6 +1,5 @@
 package dev.cairn.backup.quorum;
 
-import java.util.Objects;
 import dev.cairn.backup.DatabaseExport;
 import dev.cairn.backup.DatabaseFile;
 import dev.cairn.backup.WorkProgress;
@@ -22,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -102,8 +102,8 @@ public final class QuorumRecovery {
                     DatabaseExport.writeSnapshot(store, database, (done, all) -> progress.at("exporting", done, all));
             long expected = survivor.position().orElseThrow().index();
             if (written.applied().index() != expected) {
-                throw new IOException("the recovered data ends at entry " + written.applied().index() + ", expected "
-                        + expected);
+                throw new IOException(
+                        "the recovered data ends at entry " + written.applied().index() + ", expected " + expected);
             }
             revision = written.revision();
         }

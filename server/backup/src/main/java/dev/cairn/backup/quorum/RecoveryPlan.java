@@ -18,7 +18,8 @@ import java.util.stream.Collectors;
 public record RecoveryPlan(Survivor chosen, List<Survivor> survivors) {
     /** @throws StartException when the directories are of different clusters, or none is usable */
     public static RecoveryPlan of(List<Survivor> survivors) throws StartException {
-        List<Survivor> identified = survivors.stream().filter(each -> each.log() != null).toList();
+        List<Survivor> identified =
+                survivors.stream().filter(each -> each.log() != null).toList();
         if (identified.stream().map(RecoveryPlan::cluster).distinct().count() > 1) {
             throw new StartException("the directories are of different clusters: "
                     + identified.stream()
@@ -35,7 +36,8 @@ public record RecoveryPlan(Survivor chosen, List<Survivor> survivors) {
     }
 
     private static String cluster(Survivor survivor) {
-        return MemberIdentity.hex(Objects.requireNonNull(survivor.log()).identity().clusterId());
+        return MemberIdentity.hex(
+                Objects.requireNonNull(survivor.log()).identity().clusterId());
     }
 
     /** The unusable directories whose logs go on after the chosen one's. */

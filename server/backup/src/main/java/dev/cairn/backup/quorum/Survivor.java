@@ -38,7 +38,11 @@ public record Survivor(
     public record Log(MemberIdentity identity, Position end, long committed, boolean changesMembers) {}
 
     /** @param database the file in etcd's format that holds the data; null if the store does */
-    public record Content(Position applied, List<Member> members, List<AlarmMember> alarms, @Nullable Path database) {}
+    public record Content(
+            Position applied,
+            List<Member> members,
+            List<AlarmMember> alarms,
+            @Nullable Path database) {}
 
     public boolean isUsable() {
         return problems.isEmpty();

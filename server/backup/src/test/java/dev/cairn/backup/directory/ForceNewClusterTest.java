@@ -3,8 +3,8 @@ package dev.cairn.backup.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.member.api.StartException;
 import com.google.protobuf.ByteString;
+import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.raft.message.ConfChange;

@@ -1,13 +1,11 @@
 package dev.cairn.cluster.bootstrap;
 
-import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.member.repair.RepairFiles;
-import dev.cairn.failpoint.FailPoint;
-import dev.cairn.backup.scrub.LastRun;
 import dev.cairn.backup.directory.DataDirectory;
 import dev.cairn.backup.recovery.Recovery;
 import dev.cairn.backup.recovery.Storage;
+import dev.cairn.backup.scrub.LastRun;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.StartException;
@@ -15,6 +13,8 @@ import dev.cairn.member.defragment.Defragmentation;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
+import dev.cairn.member.repair.RepairFiles;
+import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.mvcc.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,7 +150,8 @@ public final class Bootstrap {
         }
         LOG.atInfo()
                 .setMessage("repair: joining the cluster")
-                .addKeyValue("local-member-id", MemberIdentity.hex(repair.identity().memberId()))
+                .addKeyValue(
+                        "local-member-id", MemberIdentity.hex(repair.identity().memberId()))
                 .addKeyValue("cluster-id", MemberIdentity.hex(repair.identity().clusterId()))
                 .log();
         return new Result(state, directory, repair.members());

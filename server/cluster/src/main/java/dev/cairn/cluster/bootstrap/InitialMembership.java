@@ -1,6 +1,5 @@
 package dev.cairn.cluster.bootstrap;
 
-import org.jspecify.annotations.Nullable;
 import dev.cairn.backup.directory.AdvertisedUrls;
 import dev.cairn.backup.directory.PeerUrlComparison;
 import dev.cairn.cluster.discovery.Registry;
@@ -27,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

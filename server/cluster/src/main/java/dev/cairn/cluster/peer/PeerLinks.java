@@ -1,7 +1,5 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.peers.RaftHost.QuotaSupport;
-import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
@@ -14,10 +12,12 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.meter.QueueMetrics;
+import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerNetwork;
 import dev.cairn.peers.PeerRoutes;
+import dev.cairn.peers.RaftHost.QuotaSupport;
 import dev.cairn.raft.message.Message;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.net.EventLoops;
@@ -26,7 +26,6 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,7 +96,8 @@ public final class PeerLinks implements AutoCloseable {
     /** Whether the member is connected, and can put suspended quotas in force, if asked extended ones too. */
     public boolean resumesQuotas(long memberId, boolean extended) {
         PeerConnections current = connections;
-        return current != null && current.supportsQuotas(memberId, extended ? QuotaSupport.EXTENDED : QuotaSupport.RESUMES);
+        return current != null
+                && current.supportsQuotas(memberId, extended ? QuotaSupport.EXTENDED : QuotaSupport.RESUMES);
     }
 
     /** Decides which members are admitted. Available after {@link #connect}. */

@@ -1,12 +1,8 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.member.diagnosis.Roster;
-
-import java.util.concurrent.CompletionException;
-import java.io.IOException;
-
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.member.api.MemberReports;
+import dev.cairn.member.diagnosis.Roster;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.peers.PeerClient;
@@ -16,11 +12,13 @@ import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.Router;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -35,7 +33,8 @@ public final class PeerReports implements MemberReports {
     private final PeerClient client;
     private final Function<ReportRequest, CompletionStage<MemberReport>> localReport;
 
-    public PeerReports(Cluster cluster, PeerClient client, Function<ReportRequest, CompletionStage<MemberReport>> localReport) {
+    public PeerReports(
+            Cluster cluster, PeerClient client, Function<ReportRequest, CompletionStage<MemberReport>> localReport) {
         this.cluster = cluster;
         this.client = client;
         this.localReport = localReport;
@@ -61,9 +60,10 @@ public final class PeerReports implements MemberReports {
         long startNanos = System.nanoTime();
         Roster roster = Roster.of(cluster);
         for (Member member : roster.members()) {
-            CompletionStage<MemberOverview> row = member.id() == cluster.identity().memberId()
-                    ? localReport.apply(request).thenApply(report -> rowOf(member, report))
-                    : ask(member, request);
+            CompletionStage<MemberOverview> row =
+                    member.id() == cluster.identity().memberId()
+                            ? localReport.apply(request).thenApply(report -> rowOf(member, report))
+                            : ask(member, request);
             rows.add(row.exceptionally(failure -> silentRow(member, failure, System.nanoTime() - startNanos))
                     .thenApply(known -> known.toBuilder()
                             .setRepairing(roster.repairing().contains(member.id()))
@@ -94,7 +94,8 @@ public final class PeerReports implements MemberReports {
     }
 
     private static MemberOverview silentRow(Member member, Throwable failure, long waitedNanos) {
-        Throwable cause = failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         return rowOf(member)
                 .setError(String.valueOf(cause.getMessage()))
                 .setTimedOut(waitedNanos >= LIMIT.toNanos())

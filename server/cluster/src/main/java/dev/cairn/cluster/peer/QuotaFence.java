@@ -1,17 +1,16 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.mvcc.accounting.PrefixQuotas;
-import dev.cairn.raft.message.Entry;
-import java.util.function.Predicate;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.peers.RaftHost.QuotaSupport;
+import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,8 +96,7 @@ public final class QuotaFence {
         if (excludes(message.to()) || message.type() == MessageType.SNAP && !allowsSnapshot(message.to())) {
             return null;
         }
-        Predicate<Entry> unknown =
-                said == null || said == QuotaSupport.NONE ? QuotaEntry::is : QuotaEntry::isExtended;
+        Predicate<Entry> unknown = said == null || said == QuotaSupport.NONE ? QuotaEntry::is : QuotaEntry::isExtended;
         if (message.type() != MessageType.APP || message.entries().stream().noneMatch(unknown)) {
             return message;
         }

@@ -1,12 +1,12 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.mvcc.KvException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -25,8 +25,10 @@ import org.junit.jupiter.api.Test;
 
 class QuotaFenceTest {
     private static final long PEER = 2;
-    private static final PrefixQuota BASIC = PrefixQuota.newBuilder().setMaxKeys(1).build();
-    private static final PrefixQuota EXTENDED = PrefixQuota.newBuilder().setMaxHistoryBytes(1).build();
+    private static final PrefixQuota BASIC =
+            PrefixQuota.newBuilder().setMaxKeys(1).build();
+    private static final PrefixQuota EXTENDED =
+            PrefixQuota.newBuilder().setMaxHistoryBytes(1).build();
     private static final Message PUT = append(InternalRaftRequest.newBuilder().setPut(PutRequest.getDefaultInstance()));
     private static final Message QUOTA = append(QuotaEntry.of(PrefixQuota.getDefaultInstance()));
     private static final Message SNAPSHOT = to(MessageType.SNAP).build();

@@ -1,6 +1,5 @@
 package dev.cairn.member.access;
 
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import com.google.protobuf.Message;
 import dev.cairn.auth.AuthError;
 import dev.cairn.auth.AuthException;
@@ -16,6 +15,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.proto.cairnpb.IdentityResponse;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;

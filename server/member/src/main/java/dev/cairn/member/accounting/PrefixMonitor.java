@@ -1,6 +1,5 @@
 package dev.cairn.member.accounting;
 
-import java.util.function.BooleanSupplier;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.KvException;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +46,12 @@ public final class PrefixMonitor implements Runnable {
     private volatile boolean scanning;
     private volatile long nextScanNanos = System.nanoTime();
 
-    public PrefixMonitor(MvccStore store, List<String> named, BooleanSupplier authenticating, PrefixMetrics metrics, ExecutorService scans) {
+    public PrefixMonitor(
+            MvccStore store,
+            List<String> named,
+            BooleanSupplier authenticating,
+            PrefixMetrics metrics,
+            ExecutorService scans) {
         this.store = store;
         this.named = named.stream().map(KeyText::parse).distinct().toList();
         this.authenticating = authenticating;

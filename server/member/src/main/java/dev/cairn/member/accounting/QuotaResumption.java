@@ -1,7 +1,5 @@
 package dev.cairn.member.accounting;
 
-import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.QuotaEntry;
@@ -9,13 +7,14 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
+import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,6 +1,5 @@
 package dev.cairn.member.accounting;
 
-import java.util.Optional;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KeyText;
@@ -15,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;

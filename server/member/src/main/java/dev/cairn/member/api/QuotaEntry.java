@@ -1,12 +1,12 @@
 package dev.cairn.member.api;
 
-import dev.cairn.mvcc.accounting.QuotaRules;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
+import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;

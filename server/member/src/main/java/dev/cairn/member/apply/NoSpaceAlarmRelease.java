@@ -43,12 +43,7 @@ public final class NoSpaceAlarmRelease implements Duty {
 
     private long aboveNanos;
 
-    public NoSpaceAlarmRelease(
-            BackendQuota quota,
-            Alarms alarms,
-            Proposer proposer,
-            long memberId,
-            long nowNanos) {
+    public NoSpaceAlarmRelease(BackendQuota quota, Alarms alarms, Proposer proposer, long memberId, long nowNanos) {
         this.quota = quota;
         this.alarms = alarms;
         this.proposer = proposer;

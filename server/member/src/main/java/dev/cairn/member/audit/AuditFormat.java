@@ -1,14 +1,14 @@
 package dev.cairn.member.audit;
 
-import dev.cairn.mvcc.KeyRange;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import dev.cairn.crypto.Digests;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KeyText;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -1,13 +1,13 @@
 package dev.cairn.member.audit;
 
-import dev.cairn.member.api.Revocation;
-import java.time.Duration;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.files.FileFailures;
+import dev.cairn.member.api.Revocation;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -51,7 +51,9 @@ public final class AuditLog implements AutoCloseable {
     private static final long CLOSE_SECONDS = 10;
 
     private record Pending(
-            AuditFormat.Content content, long bytes, @Nullable Runnable whenDurable) {}
+            AuditFormat.Content content,
+            long bytes,
+            @Nullable Runnable whenDurable) {}
 
     private final AuditSettings settings;
     private final AuditRules rules;

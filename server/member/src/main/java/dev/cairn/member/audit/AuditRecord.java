@@ -1,7 +1,7 @@
 package dev.cairn.member.audit;
 
-import dev.cairn.member.api.Revocation;
 import dev.cairn.config.AuditSettings;
+import dev.cairn.member.api.Revocation;
 import dev.cairn.mvcc.KeyRange;
 import java.util.List;
 

@@ -1,12 +1,12 @@
 package dev.cairn.member.audit;
 
-import java.util.stream.Stream;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KeyText;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

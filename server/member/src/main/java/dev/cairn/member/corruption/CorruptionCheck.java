@@ -1,8 +1,7 @@
 package dev.cairn.member.corruption;
 
-import dev.cairn.member.api.DamagedMemberException;
-import java.util.function.BiPredicate;
 import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.MemberIdentity;
@@ -18,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiPredicate;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -1,14 +1,14 @@
 package dev.cairn.member.diagnosis;
 
-import java.util.ArrayList;
 import dev.cairn.proto.cairnpb.ClientLoad;
 import dev.cairn.proto.cairnpb.ClientsResponse;
-import java.util.Collection;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import java.util.function.Function;
-import java.util.List;
 import dev.cairn.proto.cairnpb.MemberOverview;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Adds up and ranks the loads of clients. Stateless. */
 public final class ClientLoads {

@@ -23,8 +23,8 @@ final class ClientRules {
         if (total < TOTAL_WEIGHT_MIN) {
             return List.of();
         }
-        Finding.Builder finding = FindingKind.HEAVY_CLIENTS
-                .finding(Finding.Severity.NOTICE, "These clients cause most of the load");
+        Finding.Builder finding =
+                FindingKind.HEAVY_CLIENTS.finding(Finding.Severity.NOTICE, "These clients cause most of the load");
         notable(clients.getUsersList(), total)
                 .filter(user -> !user.getUser().isEmpty())
                 .forEach(user -> finding.addEvidence("user " + user.getUser() + figures(user, total)));

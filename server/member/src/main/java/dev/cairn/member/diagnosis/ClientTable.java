@@ -1,23 +1,23 @@
 package dev.cairn.member.diagnosis;
 
-import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLongArray;
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.cairnpb.ClientLoad;
 import dev.cairn.proto.cairnpb.ClientsResponse;
-import java.util.concurrent.ConcurrentHashMap;
-import java.time.Duration;
 import dev.cairn.telemetry.metrics.Histogram;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import dev.cairn.mvcc.KeyText;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the calls of one member by connection and login. Thread-safe; a call costs one lookup and three atomic

@@ -1,19 +1,18 @@
 package dev.cairn.member.diagnosis;
 
-import java.util.Arrays;
-import dev.cairn.proto.cairnpb.CertificateExpiry;
-import java.util.Comparator;
-import dev.cairn.proto.cairnpb.Diagnosis;
-import dev.cairn.proto.cairnpb.Finding;
-import java.util.List;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.proto.cairnpb.CertificateExpiry;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Diagnosis.Detail;
+import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.ReportRequest;
-import java.util.stream.Stream;
 import dev.cairn.proto.cairnpb.UsageResponse;
 import dev.cairn.proto.cairnpb.Vitals;
-
-import dev.cairn.proto.cairnpb.Diagnosis.Detail;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** Turns the reports of all members into a diagnosis. A pure function: even the time comes from the reports. */
 public final class Doctor {
@@ -43,7 +42,8 @@ public final class Doctor {
                 asker, rows.stream().map(row -> visible(row, detail)).toList());
         List<Finding> findings = Stream.of(
                         MemberRules.findings(cluster),
-                        SpaceRules.findings(cluster, detail == Detail.ROOT ? usage : UsageResponse.getDefaultInstance()),
+                        SpaceRules.findings(
+                                cluster, detail == Detail.ROOT ? usage : UsageResponse.getDefaultInstance()),
                         UpkeepRules.findings(cluster),
                         ClientRules.findings(cluster))
                 .flatMap(List::stream)

@@ -1,8 +1,11 @@
 package dev.cairn.member.diagnosis;
 
+import dev.cairn.member.membership.Member;
+import dev.cairn.proto.cairnpb.ClusterEvent;
+import dev.cairn.proto.cairnpb.ClusterEvent.Kind;
+import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import java.util.ArrayDeque;
-import dev.cairn.proto.cairnpb.ClusterEvent;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
@@ -10,12 +13,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import dev.cairn.member.membership.Member;
-import dev.cairn.proto.cairnpb.MemberOverview;
-import org.jspecify.annotations.Nullable;
 import java.util.Set;
-
-import dev.cairn.proto.cairnpb.ClusterEvent.Kind;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The last {@link #EVENTS_MAX} events that one member has seen. They are the differences between its states, so the

@@ -1,14 +1,13 @@
 package dev.cairn.member.diagnosis;
 
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.MemberOverview.State;
+import dev.cairn.proto.cairnpb.Vitals;
 import java.util.Comparator;
 import java.util.List;
-import dev.cairn.proto.cairnpb.MemberOverview;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
-import dev.cairn.proto.cairnpb.Vitals;
-
-import dev.cairn.proto.cairnpb.MemberOverview.State;
 
 /** The reports of all members at one moment, and what several rules conclude from them. Immutable. */
 final class Examination {

@@ -1,8 +1,8 @@
 package dev.cairn.member.diagnosis;
 
+import dev.cairn.member.api.Runbook;
 import dev.cairn.proto.cairnpb.Finding;
 import java.util.Locale;
-import dev.cairn.member.api.Runbook;
 
 /** All that a diagnosis can find, with what to do about it. Causes come before their effects. */
 public enum FindingKind {
@@ -20,7 +20,8 @@ public enum FindingKind {
                     + " is room again; if not, run etcdctl alarm disarm."),
     FULL_DISK(Runbook.FULL_DISK, "Free space or enlarge the disk. A member stops when a write fails."),
     EXPIRING_CERTIFICATE(
-            Runbook.EXPIRED_CERTIFICATES, "Renew the certificate. New connections use the new files without a restart."),
+            Runbook.EXPIRED_CERTIFICATES,
+            "Renew the certificate. New connections use the new files without a restart."),
     MEMBER_DOWN(Runbook.MEMBER_DOWN, "Read its log and start it. If its data is lost or damaged, replace it."),
     MEMBER_STUCK(Runbook.MEMBER_DOWN, "Check its log, disk, CPU and memory. Restart it if it does not recover."),
     MEMBER_CUT_OFF(Runbook.MEMBER_DOWN, "Check the network and the certificates between it and the leader."),
@@ -30,7 +31,8 @@ public enum FindingKind {
     MEMBER_BEHIND(
             Runbook.SLOW_DISK, "After a start it catches up by itself. Otherwise check its disk, CPU and network."),
     FREQUENT_ELECTIONS(
-            Runbook.FREQUENT_ELECTIONS, "Look for restarts, slow disks, starved CPUs and lost packets between members."),
+            Runbook.FREQUENT_ELECTIONS,
+            "Look for restarts, slow disks, starved CPUs and lost packets between members."),
     FAILING_AUDIT(Runbook.FAILING_AUDIT, "Make the file of --audit-log writable, or its disk faster."),
     LOW_SPACE(Runbook.NOSPACE, "Delete what is not needed and compact, or raise --quota-backend-bytes."),
     STALE_BACKUPS(Runbook.STALE_BACKUPS, "The leader's log says why backups fail. Take a snapshot by hand meanwhile."),

@@ -1,16 +1,16 @@
 package dev.cairn.member.diagnosis;
 
 import com.google.protobuf.ByteString;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import java.util.concurrent.ExecutorService;
+import dev.cairn.member.accounting.UsageReport;
+import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.cairnpb.PrefixUsage;
-import dev.cairn.member.accounting.UsageReport;
 import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.proto.cairnpb.UsageResponse;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 
 /**
  * Finds the prefixes that take most space. That needs scans of the store, so all callers share one count, and it is

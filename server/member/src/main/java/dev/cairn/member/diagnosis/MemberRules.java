@@ -1,17 +1,16 @@
 package dev.cairn.member.diagnosis;
 
-import java.util.ArrayList;
-import dev.cairn.proto.cairnpb.Finding;
-import dev.cairn.proto.cairnpb.Latency;
-import java.util.List;
-import dev.cairn.proto.cairnpb.MemberOverview;
-import java.util.Optional;
-import java.util.stream.Stream;
-import dev.cairn.proto.cairnpb.Vitals;
-
 import static dev.cairn.member.diagnosis.Examination.vitals;
 
+import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.Latency;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.Vitals;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Findings about the leader and the state of each member. Stateless. */
 final class MemberRules {
@@ -66,29 +65,36 @@ final class MemberRules {
     private static Optional<Finding.Builder> ofState(Examination cluster, MemberOverview member) {
         String name = "Member " + Texts.name(member);
         Finding.Builder finding = switch (member.getState()) {
-            case DOWN -> FindingKind.MEMBER_DOWN
-                    .finding(Severity.WARNING, name + " is down")
-                    .addEvidence(silence(cluster, member));
-            case UNSTARTED -> FindingKind.MEMBER_DOWN
-                    .finding(Severity.WARNING, name + " was added, but has never started")
-                    .addEvidence(silence(cluster, member));
-            case STUCK -> FindingKind.MEMBER_STUCK
-                    .finding(Severity.WARNING, name + " is stuck")
-                    .addEvidence(
-                            member.getTimedOut()
-                                    ? silence(cluster, member) + "; it is frozen, overloaded, starting or cut off"
-                                    : vitals(member).getStall());
-            case BEHIND -> FindingKind.MEMBER_BEHIND
-                    .finding(Severity.WARNING, name + " is behind")
-                    .addEvidence(progress(cluster, member) + ", and lacks some that are older than four seconds");
-            case REPAIRING -> FindingKind.MEMBER_REPAIRING
-                    .finding(Severity.WARNING, name + " is under repair")
-                    .addEvidence(member.hasReport() ? progress(cluster, member) : "it does not serve yet");
-            case NO_LEADER -> cluster.leader() == 0
-                    ? null
-                    : FindingKind.MEMBER_CUT_OFF
-                            .finding(Severity.WARNING, name + " has no contact with the leader")
-                            .addEvidence("it knows no leader, while others follow " + cluster.name(cluster.leader()));
+            case DOWN ->
+                FindingKind.MEMBER_DOWN
+                        .finding(Severity.WARNING, name + " is down")
+                        .addEvidence(silence(cluster, member));
+            case UNSTARTED ->
+                FindingKind.MEMBER_DOWN
+                        .finding(Severity.WARNING, name + " was added, but has never started")
+                        .addEvidence(silence(cluster, member));
+            case STUCK ->
+                FindingKind.MEMBER_STUCK
+                        .finding(Severity.WARNING, name + " is stuck")
+                        .addEvidence(
+                                member.getTimedOut()
+                                        ? silence(cluster, member) + "; it is frozen, overloaded, starting or cut off"
+                                        : vitals(member).getStall());
+            case BEHIND ->
+                FindingKind.MEMBER_BEHIND
+                        .finding(Severity.WARNING, name + " is behind")
+                        .addEvidence(progress(cluster, member) + ", and lacks some that are older than four seconds");
+            case REPAIRING ->
+                FindingKind.MEMBER_REPAIRING
+                        .finding(Severity.WARNING, name + " is under repair")
+                        .addEvidence(member.hasReport() ? progress(cluster, member) : "it does not serve yet");
+            case NO_LEADER ->
+                cluster.leader() == 0
+                        ? null
+                        : FindingKind.MEMBER_CUT_OFF
+                                .finding(Severity.WARNING, name + " has no contact with the leader")
+                                .addEvidence(
+                                        "it knows no leader, while others follow " + cluster.name(cluster.leader()));
             case HEALTHY, UNKNOWN, UNRECOGNIZED -> null;
         };
         if (finding != null && !member.getLearner() && cluster.leader() != 0 && spareVoters(cluster) == 0) {
@@ -99,8 +105,7 @@ final class MemberRules {
 
     private static int spareVoters(Examination cluster) {
         List<MemberOverview> voters = cluster.membersThat(member -> !member.getLearner());
-        int responding =
-                (int) voters.stream().filter(Examination::responds).count();
+        int responding = (int) voters.stream().filter(Examination::responds).count();
         return responding - (voters.size() / 2 + 1);
     }
 

@@ -1,10 +1,10 @@
 package dev.cairn.member.diagnosis;
 
 import dev.cairn.member.membership.Cluster;
-import java.util.List;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.repair.RepairIds;
 import dev.cairn.member.membership.Replaced;
+import dev.cairn.member.repair.RepairIds;
+import java.util.List;
 import java.util.Set;
 
 /**

@@ -1,28 +1,28 @@
 package dev.cairn.member.diagnosis;
 
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.MemberCore;
+import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.PeriodicDuties;
+import dev.cairn.member.thread.Watchdog;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.cairnpb.MemberReport;
+import dev.cairn.proto.cairnpb.ReportRequest;
+import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.telemetry.metrics.Distribution;
+import dev.cairn.telemetry.metrics.Metrics;
 import java.time.Duration;
-import dev.cairn.member.thread.Duty;
 import java.util.HashSet;
 import java.util.List;
-import java.util.function.LongPredicate;
-import dev.cairn.member.membership.Member;
-import dev.cairn.member.MemberCore;
-import dev.cairn.proto.cairnpb.MemberReport;
-import dev.cairn.member.api.MemberStatus;
-import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.mvcc.store.MvccStore;
-import org.jspecify.annotations.Nullable;
-import dev.cairn.member.thread.PeriodicDuties;
-import dev.cairn.proto.cairnpb.ReportRequest;
-import dev.cairn.config.ServerConfig;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.concurrent.TimeUnit;
-import dev.cairn.proto.cairnpb.Vitals;
-import dev.cairn.member.thread.Watchdog;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Observes one member, and adds what it knows to the member's reports. The duties run on the housekeeping thread;

@@ -1,14 +1,14 @@
 package dev.cairn.member.diagnosis;
 
-import java.util.concurrent.atomic.AtomicReference;
+import dev.cairn.member.thread.NanoClock;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.time.Duration;
-import java.util.function.LongUnaryOperator;
-import dev.cairn.member.thread.NanoClock;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets any number of callers share one piece of asynchronous work: while it runs, and for a pause after it, they all get

@@ -1,24 +1,23 @@
 package dev.cairn.member.diagnosis;
 
+import static dev.cairn.member.diagnosis.Examination.vitals;
+
+import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.cairnpb.ActiveAlarm;
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.MemberReport;
+import dev.cairn.proto.cairnpb.UsageResponse;
+import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.telemetry.logging.HumanBytes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.time.Duration;
-import dev.cairn.proto.cairnpb.Finding;
-import dev.cairn.telemetry.logging.HumanBytes;
-import dev.cairn.mvcc.KeyText;
 import java.util.List;
-import dev.cairn.proto.cairnpb.MemberOverview;
-import dev.cairn.proto.cairnpb.MemberReport;
 import java.util.Optional;
-import dev.cairn.proto.cairnpb.UsageResponse;
-import dev.cairn.proto.cairnpb.Vitals;
-
-import static dev.cairn.member.diagnosis.Examination.vitals;
-
-import dev.cairn.proto.cairnpb.Finding.Severity;
 
 /** Findings about alarms, the quota, disks and history. Stateless. */
 final class SpaceRules {
@@ -123,7 +122,8 @@ final class SpaceRules {
                         "The disk of " + Texts.name(member) + " has little space left")
                 .addMembers(member.getId())
                 .addEvidence(Texts.share(vitals.getDiskFreeBytes(), vitals.getDiskBytes()) + " are free")
-                .addEvidence("the store takes up to " + HumanBytes.text(member.getReport().getDbBytes()));
+                .addEvidence("the store takes up to "
+                        + HumanBytes.text(member.getReport().getDbBytes()));
     }
 
     private static Optional<Finding.Builder> noCompaction(Examination cluster, MemberOverview fullest) {

@@ -1,9 +1,9 @@
 package dev.cairn.member.diagnosis;
 
-import java.time.Duration;
-import dev.cairn.telemetry.logging.HumanBytes;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.telemetry.logging.HumanBytes;
+import java.time.Duration;
 
 /** Names and figures as findings and events show them. Stateless. */
 public final class Texts {

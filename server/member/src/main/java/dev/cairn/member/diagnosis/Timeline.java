@@ -1,15 +1,15 @@
 package dev.cairn.member.diagnosis;
 
+import dev.cairn.proto.cairnpb.Latency;
+import dev.cairn.proto.cairnpb.Sample;
+import dev.cairn.proto.cairnpb.TimelineRequest;
+import dev.cairn.telemetry.metrics.Distribution;
+import dev.cairn.telemetry.metrics.Metrics;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import dev.cairn.telemetry.metrics.Distribution;
-import java.time.Duration;
-import dev.cairn.proto.cairnpb.Latency;
 import java.util.List;
-import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.proto.cairnpb.Sample;
 import java.util.concurrent.TimeUnit;
-import dev.cairn.proto.cairnpb.TimelineRequest;
 
 /**
  * The rates, latencies and errors of the last hour. One thread observes; any thread reads. Samples end at multiples of
@@ -105,7 +105,8 @@ public final class Timeline {
     public static List<Sample> select(List<Sample> samples, TimelineRequest request) {
         long nowMillis = System.currentTimeMillis();
         return samples.stream()
-                .filter(sample -> request.getLastMillis() <= 0 || nowMillis - sample.getEndMillis() <= request.getLastMillis())
+                .filter(sample ->
+                        request.getLastMillis() <= 0 || nowMillis - sample.getEndMillis() <= request.getLastMillis())
                 .toList();
     }
 

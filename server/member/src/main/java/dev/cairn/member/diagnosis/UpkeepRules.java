@@ -1,20 +1,19 @@
 package dev.cairn.member.diagnosis;
 
-import java.util.ArrayList;
-import dev.cairn.proto.cairnpb.BackupStatus;
-import dev.cairn.proto.cairnpb.CertificateExpiry;
-import java.time.Duration;
-import dev.cairn.proto.cairnpb.Finding;
-import java.time.Instant;
-import java.util.List;
-import dev.cairn.proto.cairnpb.MemberOverview;
-import java.util.Optional;
-import java.util.stream.Stream;
-import dev.cairn.proto.cairnpb.Vitals;
-
 import static dev.cairn.member.diagnosis.Examination.vitals;
 
+import dev.cairn.proto.cairnpb.BackupStatus;
+import dev.cairn.proto.cairnpb.CertificateExpiry;
+import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.Vitals;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Findings about backups, certificates and the audit. Stateless. */
 final class UpkeepRules {

@@ -1,13 +1,12 @@
 package dev.cairn.member.lease;
 
-import dev.cairn.member.api.Revocation;
-import java.util.function.Consumer;
 import com.google.protobuf.MessageLite;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.api.Revocation;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
@@ -17,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**

@@ -377,7 +377,12 @@ public final class Cluster {
     }
 
     private void publish() {
-        view = new View(List.copyOf(members.values()), Set.copyOf(removed), version, downgradeTarget, List.copyOf(replaced.values()));
+        view = new View(
+                List.copyOf(members.values()),
+                Set.copyOf(removed),
+                version,
+                downgradeTarget,
+                List.copyOf(replaced.values()));
     }
 
     private static boolean urlsTaken(View view, Collection<String> urls, long exceptId) {

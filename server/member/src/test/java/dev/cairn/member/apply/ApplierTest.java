@@ -1,6 +1,5 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.member.api.Revocation;
 import static dev.cairn.member.apply.ApplyFixture.PENDING;
 import static dev.cairn.member.apply.ApplyFixture.bytes;
 import static dev.cairn.member.apply.ApplyFixture.delete;
@@ -19,6 +18,7 @@ import dev.cairn.lease.Lessor;
 import dev.cairn.lease.TimeToLive;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.api.Revocation;
 import dev.cairn.mvcc.Table;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
@@ -35,7 +35,6 @@ import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
-import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
@@ -120,8 +119,7 @@ class ApplierTest {
         member.apply(put("a", 7));
         member.apply(put("b", 8));
         member.apply(put("c", 7));
-        assertThat(member.apply(revoke(7)))
-                .isEqualTo(new Revocation(7, List.of(bytes("a"), bytes("c")), 5).toResult());
+        assertThat(member.apply(revoke(7))).isEqualTo(new Revocation(7, List.of(bytes("a"), bytes("c")), 5).toResult());
         assertThat(member.contents()).containsExactly("b=");
         assertThat(member.apply(revoke(7))).isEqualTo(EtcdError.LEASE_NOT_FOUND);
     }

@@ -1,10 +1,5 @@
 package dev.cairn.member.audit;
 
-import dev.cairn.member.api.Revocation;
-import java.util.stream.IntStream;
-import java.util.Collections;
-import java.util.zip.GZIPOutputStream;
-import java.io.OutputStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,16 +7,21 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.config.ConfigException;
+import dev.cairn.member.api.Revocation;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -204,7 +204,8 @@ class AuditLogTest {
     void shouldBoundTheRefusalsOfManyHosts() {
         RefusalLimit limit = new RefusalLimit();
 
-        assertThat(IntStream.range(0, 5000).filter(host -> limit.admits(refusal(host + ":1").client())))
+        assertThat(IntStream.range(0, 5000)
+                        .filter(host -> limit.admits(refusal(host + ":1").client())))
                 .hasSize(RefusalLimit.SOURCES_MAX + RefusalLimit.BURST_LINES);
     }
 
@@ -323,8 +324,7 @@ class AuditLogTest {
                 AuditSettings.Rule.parse("record kind=read prefix=/secrets/"));
         AuditRecord call = call(user, kind, prefix);
 
-        assertThat(new AuditRules(new AuditSettings(true, null, rules, false, 1, 0))
-                        .records(call))
+        assertThat(new AuditRules(new AuditSettings(true, null, rules, false, 1, 0)).records(call))
                 .isEqualTo(recorded);
     }
 }

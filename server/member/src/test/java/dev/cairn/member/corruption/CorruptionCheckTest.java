@@ -3,8 +3,8 @@ package dev.cairn.member.corruption;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.corruption.PeerHashes.Failure;
 import dev.cairn.member.corruption.PeerHashes.Response;

@@ -1,5 +1,9 @@
 package dev.cairn.member.diagnosis;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.member.diagnosis.ClientTable.Client;
+import dev.cairn.member.diagnosis.ClientTable.Kind;
 import dev.cairn.proto.cairnpb.ClientLoad;
 import dev.cairn.proto.cairnpb.ClientsResponse;
 import java.io.IOException;
@@ -8,17 +12,13 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.cairn.member.diagnosis.ClientTable.Client;
-import dev.cairn.member.diagnosis.ClientTable.Kind;
-
 class ClientTableTest {
     private final ClientTable table = new ClientTable(0);
     private long nanos;
 
     private static InetSocketAddress address(int host, int port) throws IOException {
-        return new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, (byte) (host >> 8), (byte) host}), port);
+        return new InetSocketAddress(
+                InetAddress.getByAddress(new byte[] {127, 0, (byte) (host >> 8), (byte) host}), port);
     }
 
     private void tick(int times) {
@@ -67,7 +67,9 @@ class ClientTableTest {
         Client watching = table.open(address(1, 2), null);
         watching.addWatchers(3);
         tick(40);
-        assertThat(report().getConnectionsList()).extracting(ClientLoad::getWatchers).containsExactly(3L);
+        assertThat(report().getConnectionsList())
+                .extracting(ClientLoad::getWatchers)
+                .containsExactly(3L);
         watching.closeStream();
         tick(1);
         assertThat(report().getConnectionsList()).isEmpty();
@@ -84,6 +86,8 @@ class ClientTableTest {
         ClientsResponse clients = report();
         assertThat(clients.getConnectionsCount()).isEqualTo(ClientTable.ROWS_MAX + 1);
         assertThat(clients.getTotal().getRequests()).isEqualTo(ClientTable.CONNECTIONS_MAX + 3500);
-        assertThat(clients.getConnectionsList()).extracting(ClientLoad::getAddress).startsWith("other", "127.0.0.1");
+        assertThat(clients.getConnectionsList())
+                .extracting(ClientLoad::getAddress)
+                .startsWith("other", "127.0.0.1");
     }
 }

@@ -1,24 +1,23 @@
 package dev.cairn.member.diagnosis;
 
-import java.util.ArrayList;
-import dev.cairn.proto.cairnpb.BackupStatus;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.CertificateExpiry;
 import dev.cairn.proto.cairnpb.ClientLoad;
 import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Diagnosis.Detail;
 import dev.cairn.proto.cairnpb.Finding;
-import java.util.List;
+import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.MemberOverview.State;
 import dev.cairn.proto.cairnpb.MemberReport;
-import org.junit.jupiter.api.Test;
 import dev.cairn.proto.cairnpb.UsageResponse;
 import dev.cairn.proto.cairnpb.Vitals;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.cairn.proto.cairnpb.Diagnosis.Detail;
-import dev.cairn.proto.cairnpb.Finding.Severity;
-import dev.cairn.proto.cairnpb.MemberOverview.State;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 /** Each test changes the reports of three sound members, of which the first leads and asks. */
 class DoctorTest {
@@ -283,8 +282,7 @@ class DoctorTest {
         assertThat(only("heavy-clients", Severity.NOTICE))
                 .containsSubsequence(
                         "user batch: 60 % of the load, 0 reads/s, 120 writes/s",
-                        "user web: 40 %",
-                        "127.0.0.77:5001 as web on member1");
+                        "user web: 40 %", "127.0.0.77:5001 as web on member1");
     }
 
     @Test

@@ -1,16 +1,16 @@
 package dev.cairn.member.diagnosis;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.member.membership.Member;
+import dev.cairn.proto.cairnpb.ClusterEvent;
+import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import java.util.ArrayList;
-import dev.cairn.proto.cairnpb.ClusterEvent;
 import java.util.List;
-import dev.cairn.member.membership.Member;
-import dev.cairn.proto.cairnpb.MemberOverview;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 class EventLogTest {
     private final EventLog log = new EventLog("a");
@@ -52,8 +52,12 @@ class EventLogTest {
         assertThat(observe()).containsExactly("Lost contact with b", "b is no longer the leader");
         leader = 1;
         connected = Set.of(2L);
-        alarms = List.of(AlarmMember.newBuilder().setMemberID(2).setAlarm(AlarmType.CORRUPT).build());
-        assertThat(observe()).containsExactly("CORRUPT of b was raised", "Regained contact with b", "a leads in term 5");
+        alarms = List.of(AlarmMember.newBuilder()
+                .setMemberID(2)
+                .setAlarm(AlarmType.CORRUPT)
+                .build());
+        assertThat(observe())
+                .containsExactly("CORRUPT of b was raised", "Regained contact with b", "a leads in term 5");
         members.set(1, member(3, "b", true));
         repairing = Set.of(3L);
         alarms = List.of();
@@ -70,13 +74,19 @@ class EventLogTest {
             leader = 1 + i % 2;
             observe();
         }
-        assertThat(log.events()).hasSize(EventLog.EVENTS_MAX).allMatch(event -> event.getText().contains("leads"));
+        assertThat(log.events())
+                .hasSize(EventLog.EVENTS_MAX)
+                .allMatch(event -> event.getText().contains("leads"));
     }
 
     private static MemberOverview witness(String name, long... times) {
         MemberOverview.Builder row = MemberOverview.newBuilder();
         for (long millis : times) {
-            row.getReportBuilder().addEventsBuilder().setText("x").setTimeMillis(millis).addWitnesses(name);
+            row.getReportBuilder()
+                    .addEventsBuilder()
+                    .setText("x")
+                    .setTimeMillis(millis)
+                    .addWitnesses(name);
         }
         return row.build();
     }

@@ -1,14 +1,14 @@
 package dev.cairn.member.diagnosis;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.time.Duration;
-import java.io.IOException;
-import java.util.List;
 import org.junit.jupiter.api.Test;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 class SharedResultTest {
     private final List<CompletableFuture<String>> started = new ArrayList<>();

@@ -1,11 +1,11 @@
 package dev.cairn.member.diagnosis;
 
-import java.util.List;
-import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.proto.cairnpb.Sample;
-import org.junit.jupiter.api.Test;
-
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.proto.cairnpb.Sample;
+import dev.cairn.telemetry.metrics.Metrics;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class TimelineTest {
     private final ClientTable clients = new ClientTable(0);
@@ -42,6 +42,10 @@ class TimelineTest {
         for (long millis = 5000; millis <= 7_200_000; millis += 5000) {
             observe(true, millis);
         }
-        assertThat(timeline.samples()).hasSize(720).first().extracting(Sample::getEndMillis).isEqualTo(3_605_000L);
+        assertThat(timeline.samples())
+                .hasSize(720)
+                .first()
+                .extracting(Sample::getEndMillis)
+                .isEqualTo(3_605_000L);
     }
 }

@@ -154,7 +154,10 @@ class RepairTest {
     @Test
     void shouldReadOrIgnoreEveryDamagedRecord() throws IOException {
         RepairRecord record = new RepairRecord(
-                Step.ASKING, "a \"reason\"", new MemberIdentity(-1, -2), fake.cluster.view().members());
+                Step.ASKING,
+                "a \"reason\"",
+                new MemberIdentity(-1, -2),
+                fake.cluster.view().members());
         files().save(record);
         assertThat(files().load()).isEqualTo(record);
 

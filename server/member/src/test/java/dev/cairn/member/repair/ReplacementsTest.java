@@ -20,7 +20,8 @@ class ReplacementsTest {
     private FakeCluster fake = new FakeCluster(3);
 
     private static ReplaceRequest request(long member, long id) {
-        return new ReplaceRequest(new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false);
+        return new ReplaceRequest(
+                new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false);
     }
 
     private ReplaceAnswer ask(ReplaceRequest request, Predicate<Member> mayAsk) {
@@ -68,7 +69,8 @@ class ReplacementsTest {
         long successor = answer.identity().memberId();
 
         assertThat(answer.kind()).isEqualTo(Kind.JOIN);
-        assertThat(fake.cluster.view().member(successor)).isEqualTo(new Member(successor, urls(3), true, "", List.of()));
+        assertThat(fake.cluster.view().member(successor))
+                .isEqualTo(new Member(successor, urls(3), true, "", List.of()));
         assertThat(RepairIds.awaitsPromotion(fake.cluster, successor)).isTrue();
         assertThat(ask(3, 3)).isEqualTo(answer);
         assertThat(fake.cluster.view().removed()).containsExactly(3L);

@@ -1,7 +1,7 @@
 package dev.cairn.telemetry.metrics;
 
-import org.jspecify.annotations.Nullable;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /** Metrics of scheduled backups. They only exist if backups are scheduled. Thread-safe. */
 public final class BackupMetrics {
@@ -40,11 +40,12 @@ public final class BackupMetrics {
         lastRevision = registry.gauge("cairn_backup_last_revision", "Newest revision in the last full backup.");
         taken = registry.counter("cairn_backup_taken_total", "Full backups written and verified.");
         failures = registry.counters(
-                "cairn_backup_failures_total", "Failed attempts to write a full backup or the archive, or to upload.", "kind");
+                "cairn_backup_failures_total",
+                "Failed attempts to write a full backup or the archive, or to upload.",
+                "kind");
         fullFailures = failures.with("full");
         archiveFailures = failures.with("archive");
-        failing =
-                registry.gauges("cairn_backup_failing", "1 from a failure until the next success.", "kind");
+        failing = registry.gauges("cairn_backup_failing", "1 from a failure until the next success.", "kind");
         fullFailing = failing.with("full");
         archiveFailing = failing.with("archive");
         archiveRevision = registry.gauge("cairn_backup_archive_revision", "Newest archived revision.");

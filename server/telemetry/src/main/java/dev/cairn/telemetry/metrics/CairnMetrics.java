@@ -40,7 +40,8 @@ public final class CairnMetrics {
         auditSequence = registry.gauge("cairn_audit_sequence", "Number of the last line of the audit.");
         auditDropped = registry.counter("cairn_audit_dropped_total", "Calls that the audit had no room for.");
         auditRefusalsCounted = registry.counter(
-                "cairn_audit_refusals_counted_total", "Refused calls that the audit has counted without a line for each.");
+                "cairn_audit_refusals_counted_total",
+                "Refused calls that the audit has counted without a line for each.");
         auditFailing = registry.gauge("cairn_audit_failing", "Whether the audit cannot be written.");
         queueEntries = registry.gauges("cairn_queue_entries", "Pending entries of a bounded queue.", "queue");
         queueEntriesMax = registry.gauges(

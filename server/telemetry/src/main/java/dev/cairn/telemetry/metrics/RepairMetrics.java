@@ -40,6 +40,7 @@ public final class RepairMetrics {
         active.set(earlier.active.value() != 0);
         steps.series()
                 .forEach((labels, counter) -> counter.add(
-                        Objects.requireNonNull(earlier.steps.series().get(labels)).value()));
+                        Objects.requireNonNull(earlier.steps.series().get(labels))
+                                .value()));
     }
 }

@@ -1,16 +1,16 @@
 package dev.cairn.transport.tls;
 
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.proto.cairnpb.CertificateExpiry;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.Comparator;
-import dev.cairn.config.EtcdUrl;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.nio.file.Path;
-import dev.cairn.config.ServerConfig;
-import java.security.cert.X509Certificate;
 
 /** When the certificates in a member's files expire. Stateless; reads the files. */
 public final class CertificateExpiries {
@@ -23,7 +23,9 @@ public final class CertificateExpiries {
         Map<String, String> files = new LinkedHashMap<>();
         if (ClientTls.anyTls(config)) {
             if (config.autoTls() && config.certFile().isEmpty()) {
-                files.put("auto-tls", ClientTls.selfSigned(config).certificateFile().toString());
+                files.put(
+                        "auto-tls",
+                        ClientTls.selfSigned(config).certificateFile().toString());
             } else {
                 files.put("cert-file", config.certFile());
                 files.put("trusted-ca-file", config.trustedCaFile());

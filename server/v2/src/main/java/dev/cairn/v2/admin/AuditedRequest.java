@@ -1,8 +1,7 @@
 package dev.cairn.v2.admin;
 
-import dev.cairn.auth.AuthSnapshot;
-import java.util.Comparator;
 import com.google.protobuf.ByteString;
+import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.config.ConfigException;
 import dev.cairn.member.audit.AuditRecord;
@@ -14,6 +13,7 @@ import dev.cairn.v2.KeysApi;
 import dev.cairn.v2.Paths;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
@@ -66,7 +66,10 @@ final class AuditedRequest {
                         request.method(), given, request.query(), request.header("content-type"), request.body())
                 .request();
         List<AuditRecord.Keys> keys = new ArrayList<>(List.of(single(operation, path)));
-        if (parsed == null || parsed.dir() || parsed.recursive() || !List.of("put", "delete").contains(operation)) {
+        if (parsed == null
+                || parsed.dir()
+                || parsed.recursive()
+                || !List.of("put", "delete").contains(operation)) {
             keys.add(new AuditRecord.Keys(operation, KeyRange.ofPrefix(ByteString.copyFromUtf8(path + "/"))));
         }
         return keys;
