@@ -90,7 +90,7 @@ final class Machine implements AutoCloseable {
                 ETCD_AUDIT_LOG=%2$s/audit.log
                 ETCD_QUOTA_BACKEND_BYTES=2000000
                 """.formatted(name, directory, clientUrl, peerUrl, members));
-        Path release = Programs.ours().getParent().getParent();
+        Path release = Programs.ours().resolve("../..").normalize();
         Files.createSymbolicLink(directory.resolve("cairn"), release);
         Path bin = Files.createDirectory(directory.resolve("bin"));
         Files.createSymbolicLink(bin.resolve("etcdctl"), Programs.real("etcdctl"));

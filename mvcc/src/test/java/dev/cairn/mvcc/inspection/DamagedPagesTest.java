@@ -153,7 +153,9 @@ class DamagedPagesTest {
                 found++;
             } catch (BackendException e) {
                 // The version of LMDB's format, which a later release may change.
-                assertThat(LmdbBackend.isDamage(e.getCause()) || e.getMessage().contains("version mismatch"))
+                Throwable cause = e.getCause();
+                assertThat((cause != null && LmdbBackend.isDamage(cause))
+                                || e.toString().contains("version mismatch"))
                         .as(e.toString())
                         .isTrue();
             }
