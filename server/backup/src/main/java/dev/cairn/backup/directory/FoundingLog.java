@@ -1,5 +1,6 @@
 package dev.cairn.backup.directory;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.proto.raftpb.ConfChange;
@@ -29,5 +30,16 @@ public final class FoundingLog {
             return new Entry(TERM, i + 1L, EntryType.CONF_CHANGE, change.toByteString());
         });
         return List.of(entries);
+    }
+
+    /** The ID of the member that one of these entries adds; 0 if it is no such entry. */
+    static long founder(Entry entry) {
+        try {
+            return entry.type() == EntryType.CONF_CHANGE
+                    ? ConfChange.parseFrom(entry.data()).getNodeId()
+                    : 0;
+        } catch (InvalidProtocolBufferException e) {
+            return 0;
+        }
     }
 }

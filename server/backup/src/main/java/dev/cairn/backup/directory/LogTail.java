@@ -5,6 +5,7 @@ import dev.cairn.mvcc.AppliedState;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.wal.EntrySink;
@@ -25,6 +26,7 @@ public final class LogTail implements EntrySink {
     private final SnapshotMetadata start;
     private SnapshotMetadata before;
     private long bytes;
+    private long founder;
 
     /**
      * @param start the snapshot after which the log is read
@@ -39,6 +41,9 @@ public final class LogTail implements EntrySink {
 
     @Override
     public void entry(Entry entry) {
+        if (entry.index() == 1) {
+            founder = FoundingLog.founder(entry);
+        }
         while (!entries.isEmpty() && entries.getLast().index() >= entry.index()) {
             bytes -= size(entries.removeLast());
         }
@@ -72,6 +77,12 @@ public final class LogTail implements EntrySink {
         return first != null
                 && first.index() <= applied.index()
                 && (first.index() + retained <= applied.index() || bytes > RETAINED_BYTES_MAX);
+    }
+
+    /** The ID of a member of the cluster at the start of the log; 0 if the log names none. */
+    public long earliestMember() {
+        IdSet voters = start.confState().voters();
+        return voters.isEmpty() ? founder : voters.get(0);
     }
 
     /** The place of the entry before the first one that is kept. */

@@ -108,6 +108,13 @@ public final class Recovery {
         }
     }
 
+    /** Whether the existing store is as {@link #create} leaves it when the process ends before the log exists. */
+    public boolean isStoreUnused() {
+        try (MvccStore store = MvccStore.open(storeOptions)) {
+            return store.appliedState().index() == 0 && store.currentRevision() == 1 && knownMembers(store) == 0;
+        }
+    }
+
     /**
      * Recovers a member that has a log, however its last process ended.
      *
@@ -173,7 +180,7 @@ public final class Recovery {
         MemberIdentity identity =
                 new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
         // This comes first: the log of another member is a mistake in the flags, and no damage.
-        Cluster.View members = checkedMembers(identity, store, applied);
+        Cluster.View members = checkedMembers(identity, store, tail.earliestMember());
         if (log.lastIndex() < applied) {
             throw new DamagedMemberException("the log in " + wal + " ends at entry " + log.lastIndex()
                     + ", but the store holds entries up to " + applied
@@ -242,7 +249,7 @@ public final class Recovery {
         }
     }
 
-    private Cluster.View checkedMembers(MemberIdentity identity, MvccStore store, long appliedIndex)
+    private Cluster.View checkedMembers(MemberIdentity identity, MvccStore store, long earliestInLog)
             throws StartException {
         Cluster.View members = new Cluster(identity, store).view();
         if (members.removed().contains(identity.memberId())) {
@@ -251,7 +258,11 @@ public final class Recovery {
                     + "data-dir used by this member must be removed (member "
                     + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
         }
-        if (appliedIndex > 0 && members.member(identity.memberId()) == null) {
+        // A member that joins applies the entries before its own addition, and may end among them.
+        boolean sameCluster = members.member(identity.memberId()) != null
+                || members.member(earliestInLog) != null
+                || members.removed().contains(earliestInLog);
+        if (store.appliedState().index() > 0 && !sameCluster) {
             throw new StartException("the log in " + wal + " belongs to member "
                     + MemberIdentity.hex(identity.memberId()) + ", which is not in the store:"
                     + " log and store are from different members");

@@ -111,7 +111,7 @@ public final class Bootstrap {
     private static Result begin(
             ServerConfig config, DataDirectory directory, Recovery recovery, BootstrapServices services)
             throws IOException, StartException, InterruptedException {
-        if (directory.hasStore()) {
+        if (directory.hasStore() && !recovery.isStoreUnused()) {
             throw withoutLog(config, directory, "a store (member/lmdb)");
         }
         if (Files.exists(directory.etcdDatabase())) {

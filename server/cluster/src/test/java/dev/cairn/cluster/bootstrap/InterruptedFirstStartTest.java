@@ -1,0 +1,114 @@
+package dev.cairn.cluster.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cairn.backup.directory.FoundingLog;
+import dev.cairn.backup.recovery.DiskStorage;
+import dev.cairn.cluster.peer.PeerQueries;
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.meter.StorageMeter;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.HardState;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.wal.WalMetadata;
+import dev.cairn.wal.WalWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Goal: a member that has crashed in its first moments starts again, and files that do not match are still refused. */
+@Timeout(60)
+class InterruptedFirstStartTest {
+    private static final MemberIdentity JOINER = new MemberIdentity(7, 2);
+
+    @TempDir
+    Path dataDir;
+
+    private ServerConfig config;
+    private DiskStorage disk;
+    private final StorageMeter meter = new StorageMeter(new Metrics());
+
+    @BeforeEach
+    void configure() throws Exception {
+        config = ((Outcome.Start) CommandLine.read(List.of("--data-dir=" + dataDir), Map.of())).config();
+        disk = new DiskStorage(config);
+        Files.createDirectories(config.memberDir().resolve("lmdb"));
+    }
+
+    @Test
+    void shouldFoundAClusterOnAStoreThatWasNeverUsed() throws Exception {
+        openStore().close();
+        assertThat(startAndStop().memberId()).isEqualTo(0x8e9e05c52164694dL);
+    }
+
+    @Test
+    void shouldRefuseAUsedStoreWithoutALog() {
+        storeWithFounder(1);
+        assertThatThrownBy(this::startAndStop).hasMessageContaining("but no write-ahead log");
+    }
+
+    @Test
+    void shouldStartAJoinerThatHasNotAppliedItsOwnAddition() throws Exception {
+        storeWithFounder(1);
+        logWithFounder(1);
+        assertThat(startAndStop()).isEqualTo(JOINER);
+    }
+
+    @Test
+    void shouldRefuseTheLogOfAnotherCluster() throws Exception {
+        storeWithFounder(1);
+        logWithFounder(3);
+        assertThatThrownBy(this::startAndStop).hasMessageContaining("log and store are from different members");
+    }
+
+    private static Member founder(long id) {
+        return new Member(id, List.of("http://127.0.0.1:1"), false, "founder", List.of());
+    }
+
+    private MvccStore openStore() {
+        return MvccStore.open(disk.store(config.memberDir().resolve("lmdb")));
+    }
+
+    private void storeWithFounder(long id) {
+        try (MvccStore store = openStore()) {
+            new Cluster(JOINER, store).add(founder(id));
+            store.applied(1, FoundingLog.TERM);
+        }
+    }
+
+    private void logWithFounder(long id) throws Exception {
+        WalWriter.create(
+                        config.walDir(),
+                        new WalMetadata(JOINER.memberId(), JOINER.clusterId()),
+                        FoundingLog.entries(List.of(founder(id))),
+                        new HardState(FoundingLog.TERM, 0, 1),
+                        disk.log(Runnable::run, meter))
+                .close();
+    }
+
+    @SuppressWarnings("NullAway") // A single member queries no services.
+    private MemberIdentity startAndStop() throws Exception {
+        Bootstrap.Result started = Bootstrap.run(
+                config,
+                disk,
+                failure -> {},
+                meter,
+                Runnable::run,
+                new BootstrapServices(new PeerQueries(null), null, null, name -> {}));
+        started.state().wal().close();
+        started.state().store().close();
+        started.directory().close();
+        return started.state().identity();
+    }
+}
