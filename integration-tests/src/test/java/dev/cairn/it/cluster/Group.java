@@ -50,6 +50,16 @@ public final class Group implements AutoCloseable {
         return found(directory, List.of(), servers);
     }
 
+    /** A group whose members have their ports and flags, but do not run yet. */
+    static Group unstarted(Path directory, List<String> more, Path... servers) {
+        Group group = new Group(directory, PeerTls.NONE, null);
+        for (Path server : servers) {
+            group.prepare(server);
+        }
+        group.configureAsFounders(more);
+        return group;
+    }
+
     /** Like {@link #found(Path, Path...)}, with additional flags for all members. */
     public static Group found(Path directory, List<String> more, Path... servers) {
         return found(directory, PeerTls.NONE, more, servers);
@@ -104,10 +114,14 @@ public final class Group implements AutoCloseable {
         return startAll(group, more);
     }
 
-    private static Group startAll(Group group, List<String> more) {
-        for (int i = 0; i < group.size(); i++) {
-            group.members.get(i).withFlags(group.flags(i, "new", more.toArray(String[]::new)));
+    private void configureAsFounders(List<String> more) {
+        for (int i = 0; i < size(); i++) {
+            members.get(i).withFlags(flags(i, "new", more.toArray(String[]::new)));
         }
+    }
+
+    private static Group startAll(Group group, List<String> more) {
+        group.configureAsFounders(more);
         try {
             group.start(IntStream.range(0, group.size()).toArray());
         } catch (RuntimeException | AssertionError e) {

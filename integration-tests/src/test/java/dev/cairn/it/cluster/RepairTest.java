@@ -9,11 +9,13 @@ import static dev.cairn.it.cluster.Repairs.assertWhole;
 import static dev.cairn.it.cluster.Repairs.awaitLine;
 import static dev.cairn.it.cluster.Repairs.awaitVoter;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.process.Http;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +36,15 @@ class RepairTest {
 
     @Test
     void shouldRepairARunningLeaderAndAnEmptiedMemberInTheirProcesses() {
-        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.unstarted(directory, List.of(FLAG), ours(), ours(), ours())) {
+            // The second founder meets a member without a quorum, and the third one a cluster that serves.
+            CompletableFuture<Void> first = CompletableFuture.runAsync(() -> group.start(0));
+            await().atMost(LIMIT)
+                    .ignoreException(UncheckedIOException.class)
+                    .until(() -> group.member(0).log().contains("serving peer traffic"));
+            group.start(1);
+            first.join();
+            group.start(2);
             Repairs.fill(group);
             for (int i = 0; i < group.size(); i++) {
                 assertThat(group.member(i).log()).as("a new cluster").doesNotContain("repair: ");

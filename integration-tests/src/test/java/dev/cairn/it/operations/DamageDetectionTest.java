@@ -186,7 +186,8 @@ class DamageDetectionTest {
 
     private static void awaitRepair(Group group, int number, String oldId) {
         group.member(number).await("a voter with a new ID", LIMIT, () -> {
-            String members = group.ctl((number + 1) % 3, "member", "list").out();
+            // The member itself may apply its promotion last.
+            String members = group.ctl(number, "member", "list").out();
             return !members.contains(oldId)
                     && members.lines().filter(line -> line.endsWith("false")).count() == 3;
         });

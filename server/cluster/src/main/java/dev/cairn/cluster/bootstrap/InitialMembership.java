@@ -145,7 +145,7 @@ final class InitialMembership {
         }
         List<String> ownUrls = self(members).peerUrls();
         if (config.autoRepair()
-                && existing.members().stream().anyMatch(member -> member.started() && member.hasAnyOf(ownUrls))) {
+                && existing.members().stream().anyMatch(member -> isPublished(member) && member.hasAnyOf(ownUrls))) {
             // Before the comparison with the flags, which are out of date if the cluster has grown since.
             throw new EmptiedDirectoryException(existing.members());
         }
@@ -271,15 +271,18 @@ final class InitialMembership {
 
     /** Whether the cluster serves, and does not wait for this founding member: its ID has started or is gone. */
     private static boolean hasStartedWithout(PeerQueries.RemoteCluster cluster, Member self) {
-        return cluster.members().stream().anyMatch(Member::started)
-                && cluster.members().stream().noneMatch(member -> member.id() == self.id() && !member.started());
+        return cluster.members().stream().anyMatch(InitialMembership::isPublished)
+                && cluster.members().stream().noneMatch(member -> member.id() == self.id() && !isPublished(member));
+    }
+
+    /** A founder has its name from the first entry on, so only its client URLs show that it has run. */
+    private static boolean isPublished(Member member) {
+        return !member.clientUrls().isEmpty();
     }
 
     /** Whether the cluster knows this member as started, which means that its data directory was lost. */
     private static boolean isStarted(PeerQueries.RemoteCluster cluster, Member self) {
-        return cluster.members().stream()
-                .anyMatch(member ->
-                        member.id() == self.id() && !member.clientUrls().isEmpty());
+        return cluster.members().stream().anyMatch(member -> member.id() == self.id() && isPublished(member));
     }
 
     /** The hint how to recover a member that the cluster knows but that has lost its data. */
