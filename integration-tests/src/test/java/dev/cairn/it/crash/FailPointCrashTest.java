@@ -60,6 +60,10 @@ class FailPointCrashTest {
             FailPoint.APPLY_AFTER_OPEN_SNAPSHOT,
             FailPoint.RAFT_DROP_HEARTBEAT);
 
+    /** {@code RepairFaultsTest} covers these. */
+    private static final Set<FailPoint> OF_REPAIRS =
+            EnumSet.range(FailPoint.REPAIR_BEFORE_ASK, FailPoint.REPAIR_BEFORE_PROMOTE);
+
     @TempDir
     Path directory;
 
@@ -79,6 +83,7 @@ class FailPointCrashTest {
     void shouldLoseNothingWhereverItDies() throws InterruptedException {
         int rounds = Integer.getInteger("cairn.failpoint.rounds", 1);
         List<FailPoint> points = new ArrayList<>(EnumSet.complementOf(EnumSet.copyOf(IN_COMPANY)));
+        points.removeAll(OF_REPAIRS);
         try (ServerProcess server = ServerProcess.prepare(
                         Programs.ours(), directory, "--snapshot-count=40", "--compaction-batch-limit=10")
                 .withFailPoints()) {
@@ -116,7 +121,8 @@ class FailPointCrashTest {
                     assertThat(writers.awaitAcknowledged(target)).as("writes").isTrue();
                     FailPointControl.set(server, point.etcdName(), "panic");
                     chronicle.compacting(chronicle.read());
-                    while (server.isRunning()) {
+                    long endNanos = System.nanoTime() + END_LIMIT.toNanos();
+                    while (server.isRunning() && System.nanoTime() - endNanos < 0) {
                         calls.lead(point, lease, chronicle.read());
                     }
                 }
