@@ -50,7 +50,7 @@ export function show(parameters, signal) {
     mayAdminister() &&
       card(
         "Maintenance",
-        bar(action("Compact", compact), action("Defragment", defragment), action("Move leader", moveLeader)),
+        bar(button("Compact", compact), action("Defragment", defragment), action("Move leader", moveLeader)),
       ),
   ];
 }
@@ -165,11 +165,13 @@ function backupRow(member) {
   ];
 }
 
-function compact(diagnosis) {
+async function compact() {
+  // The diagnosis is shared between callers, so its revision may lack the latest writes.
+  const { header } = await call("kv/range", { key: btoa("\0"), count_only: true });
   const content = [
     muted("The history before this revision is lost for good, deleted keys too. Watches that are behind it end."),
     field("Revision", "revision", {
-      value: ownOf(diagnosis).report.vitals.revision,
+      value: header.revision,
       pattern: "[0-9]+",
       required: true,
     }),
