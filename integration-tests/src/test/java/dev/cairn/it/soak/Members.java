@@ -85,7 +85,10 @@ final class Members implements AutoCloseable {
                     "--backup-dir=" + backups,
                     "--backup-interval=15s",
                     "--backup-retention=2",
-                    "--backup-archive");
+                    "--backup-archive",
+                    "--auto-repair",
+                    "--scrub-interval=5s",
+                    "--compact-hash-check-time=5s");
             connect(i);
         }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.it.operations.FileDamage;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.HashKVRequest;
 import dev.cairn.proto.etcdserverpb.HashKVResponse;
@@ -37,7 +38,12 @@ final class Soak implements AutoCloseable {
         PAUSE,
         ISOLATE,
         CUT_ONE_WAY,
+        DAMAGE_STORE,
+        DAMAGE_LOG,
+        EMPTY_DISK,
     }
+
+    private static final List<Fault> LOSSES = List.of(Fault.DAMAGE_STORE, Fault.DAMAGE_LOG, Fault.EMPTY_DISK);
 
     private final Members members;
     private final SplittableRandom random;
@@ -47,6 +53,7 @@ final class Soak implements AutoCloseable {
     private final List<SoakWatchers> streams = new ArrayList<>();
     private final SoakWatchers slowStream;
     private final SoakClient operator;
+    private final Repairs repairs;
     private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
 
     /** Everything up to this revision is checked. */
@@ -68,19 +75,22 @@ final class Soak implements AutoCloseable {
         slowStream = new SoakWatchers("the slow stream", members.connect(SURVIVOR), List.of("/"), seen, events -> {});
         streams.add(slowStream);
         workloads.prepare(operator);
+        repairs = new Repairs(operator);
         var ignored = ticks.scheduleWithFixedDelay(
                 () -> streams.forEach(SoakWatchers::tick), 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     void runRound() {
-        Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
+        // Even the shortest soak has a repair.
+        List<Fault> faults = rounds == 1 ? LOSSES : List.of(Fault.values());
+        Fault fault = faults.get(random.nextInt(faults.size()));
         workloads.beginRound(checked, rounds++ % 3 == 1);
         slowStream.slow(true);
         working = true;
         List<Thread> clients = startClients();
         try {
             endure(1000, 4000);
-            suffer(fault);
+            fault = suffer(fault);
             endure(2000, 4000);
         } finally {
             working = false;
@@ -120,19 +130,23 @@ final class Soak implements AutoCloseable {
         }
     }
 
-    private void suffer(Fault fault) {
-        seen.count("fault: " + fault);
+    /** Returns the fault that has occurred: a member that may not repair itself again yet is only killed. */
+    private Fault suffer(Fault wanted) {
         int member = random.nextInt(Members.COUNT);
         int other = (member + 1 + random.nextInt(Members.COUNT - 1)) % Members.COUNT;
-        ServerProcess mortal = members.process(member == SURVIVOR ? other : member);
+        int victim = member == SURVIVOR ? other : member;
+        ServerProcess mortal = members.process(victim);
+        Fault fault = LOSSES.contains(wanted) && !repairs.isAllowed(victim) ? Fault.KILL : wanted;
+        seen.count("fault: " + fault);
         switch (fault) {
             case NONE -> {}
-            case KILL -> mortal.kill();
+            case KILL, DAMAGE_LOG, EMPTY_DISK -> mortal.kill();
             case TERMINATE ->
                 assertThat(mortal.terminate(Members.LIMIT)).as(mortal::logTail).isEqualTo(143);
             case PAUSE -> members.process(member).signal("STOP");
             case ISOLATE -> members.network.isolate(member);
             case CUT_ONE_WAY -> members.network.cut(member, other);
+            case DAMAGE_STORE -> mortal.signal("STOP");
         }
         endure(1500, 6000);
         switch (fault) {
@@ -140,7 +154,20 @@ final class Soak implements AutoCloseable {
             case KILL, TERMINATE -> mortal.start();
             case PAUSE -> members.process(member).signal("CONT");
             case ISOLATE, CUT_ONE_WAY -> members.network.heal();
+            case DAMAGE_STORE -> {
+                FileDamage.RECORDS.inflict(mortal.dataDirectory());
+                mortal.signal("CONT");
+            }
+            case DAMAGE_LOG -> {
+                FileDamage.LOG.inflict(mortal.dataDirectory());
+                mortal.start();
+            }
+            case EMPTY_DISK -> mortal.withoutData().start();
         }
+        if (LOSSES.contains(fault)) {
+            eventually("the repair of m" + victim, () -> repairs.checkRepaired(victim));
+        }
+        return fault;
     }
 
     /** Any duration is suitable: the test is about phases of arbitrary length. */
@@ -165,6 +192,7 @@ final class Soak implements AutoCloseable {
                                 .mapToObj(member -> hash(member, revision))
                                 .distinct())
                         .hasSize(1));
+        eventually("the same members", repairs::checkNoOthers);
         seen.checkClaims(history);
         workloads.checkRound(history, checked, revision);
         streams.forEach(stream -> stream.forget(revision));

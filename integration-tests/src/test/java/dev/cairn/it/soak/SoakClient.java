@@ -81,6 +81,7 @@ final class SoakClient {
             assertThat(text).as("a call without an answer").doesNotContain("CallOptions deadline exceeded");
             boolean ofServer = status.getCause() == null;
             if (ofServer
+                    && !text.contains("the store is damaged")
                     && (text.contains("Exception")
                             || text.contains("corrupt")
                             || text.contains("space exceeded")
