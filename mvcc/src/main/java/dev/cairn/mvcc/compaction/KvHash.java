@@ -1,5 +1,7 @@
 package dev.cairn.mvcc.compaction;
 
+import java.util.function.BiConsumer;
+import java.util.BitSet;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.Cursor;
@@ -35,6 +37,9 @@ public final class KvHash {
     private static final byte[] BUCKET = "key".getBytes(StandardCharsets.US_ASCII);
     private static final KeyRange ALL_KEYS = KeyRange.of(KeyRange.FIRST_KEY, KeyRange.FIRST_KEY);
 
+    /** 128 KiB. With more revisions than bits, more keys are looked up. */
+    private static final int FILTER_BITS = 1 << 20;
+
     private final long revision;
     private final long compacted;
     private final boolean compacting;
@@ -42,11 +47,25 @@ public final class KvHash {
     private byte[] position = Layout.revisionKey(0, 0);
     private @Nullable Boolean anythingKept;
 
+    /**
+     * For a compaction: a bit for each old revision that may have a successor. The previous compaction has finished, so
+     * an old revision is superseded only by one that this compaction covers. All others are kept, and need no lookup in
+     * the index, which would take most of the time in a large store.
+     */
+    private final BitSet superseded = new BitSet();
+
+    /** Whether the steps still fill the filter. */
+    private boolean filtering;
+
     private KvHash(long revision, long compacted, boolean compacting) {
         this.revision = revision;
         this.compacted = compacted;
         this.compacting = compacting;
         crc.update(BUCKET);
+        if (compacting && compacted > 0) {
+            filtering = true;
+            position = Layout.revisionKey(compacted + 1, 0);
+        }
     }
 
     /** The digest that {@code HashKV} returns for a revision that was not compacted. */
@@ -68,26 +87,44 @@ public final class KvHash {
         if (anythingKept == null) {
             anythingKept = view.range(ALL_KEYS, revision).next() || (compacting && hasTombstoneAtRevision(txn));
         }
+        if (filtering) {
+            if (!scan(txn, most, (at, record) -> filter(RevisionRecord.previousOf(record)))) {
+                return false;
+            }
+            filtering = false;
+            position = Layout.revisionKey(0, 0);
+        }
+        boolean leavesOutSuperseded = anythingKept;
+        return scan(txn, most, (at, record) -> add(view, at, record, leavesOutSuperseded));
+    }
+
+    /** Visits the next records. Returns whether the last one up to the hashed revision was among them. */
+    private boolean scan(ReadTxn txn, long most, BiConsumer<Revision, ByteBuffer> visitor) {
         try (Cursor cursor = txn.cursor(Layout.REV)) {
-            boolean found = cursor.seek(position);
-            for (long examined = 0; examined < most; examined++) {
-                if (!found) {
-                    return true;
-                }
+            long examined = 0;
+            for (boolean found = cursor.seek(position); found; found = cursor.next()) {
                 Revision at = Layout.revisionAt(cursor.key(), 0);
                 if (at.main() > revision) {
-                    return true;
+                    break;
                 }
-                add(view, at, cursor.value(), anythingKept);
-                found = cursor.next();
+                if (examined++ == most) {
+                    position = Layout.revisionKey(at.main(), at.sub());
+                    return false;
+                }
+                visitor.accept(at, cursor.value());
             }
-            if (!found) {
-                return true;
-            }
-            position = new byte[Layout.REVISION_BYTES];
-            cursor.key().get(0, position);
-            return false;
+            return true;
         }
+    }
+
+    private void filter(@Nullable Revision previous) {
+        if (previous != null && previous.main() <= compacted) {
+            superseded.set(bitOf(previous));
+        }
+    }
+
+    private static int bitOf(Revision old) {
+        return Math.floorMod(old.main(), FILTER_BITS);
     }
 
     private boolean hasTombstoneAtRevision(ReadTxn txn) {
@@ -127,6 +164,9 @@ public final class KvHash {
     private boolean isKept(ReadView view, Revision at, ByteBuffer keyValue) {
         if (!keyValue.hasRemaining()) {
             // The mark of a bumped revision. For etcd it is a live key with an empty name.
+            return true;
+        }
+        if (compacting && !superseded.get(bitOf(at))) {
             return true;
         }
         ByteBuffer entry = ReadView.IDX.get(view.txn(), KeyValues.keyOf(keyValue));
