@@ -25,6 +25,9 @@ public interface Flusher {
      */
     void flush();
 
+    /** Flushes, and removes the compacted revisions that no reader holds, without pauses. Not for the apply loop. */
+    void finishCompactions();
+
     /** The last log index whose effects are durable. The store needs no log entries up to this index. */
     long durableIndex();
 

@@ -22,6 +22,7 @@ import java.util.function.Consumer;
  * @param compactionBatchMax the maximum number of revisions that one compaction transaction examines
  * @param compactionPauseNanos the minimum time between two compaction transactions
  * @param indexBytesMax the memory for changes of the key index, in bytes; see {@code BufferedIndex}
+ * @param heapBytes the heap of which responses and loading take a share
  * @param onFailure called once when the backend fails (disk full, I/O error, damage), on the thread that detects it;
  *     the store accepts no writes from then on
  * @param meter receives measurements of the store
@@ -35,6 +36,7 @@ public record StoreOptions(
         int compactionBatchMax,
         long compactionPauseNanos,
         long indexBytesMax,
+        long heapBytes,
         Consumer<Throwable> onFailure,
         StoreMeter meter,
         boolean compresses) {
@@ -95,6 +97,7 @@ public record StoreOptions(
 
     /** Default settings for any storage. */
     public static StoreOptions of(Backend.Factory backend) {
+        long heapBytes = Runtime.getRuntime().maxMemory();
         return new StoreOptions(
                 backend,
                 Duration.ofMillis(100).toNanos(),
@@ -102,10 +105,31 @@ public record StoreOptions(
                 64L << 20,
                 1_000,
                 Duration.ofMillis(10).toNanos(),
-                Math.min(INDEX_BYTES_MAX, Runtime.getRuntime().maxMemory() / INDEX_HEAP_SHARE),
+                indexBytesOf(heapBytes),
+                heapBytes,
                 failure -> {},
                 StoreMeter.NONE,
                 true);
+    }
+
+    private static long indexBytesOf(long heapBytes) {
+        return Math.min(INDEX_BYTES_MAX, heapBytes / INDEX_HEAP_SHARE);
+    }
+
+    /** Sets the heap, and the index's share of it. */
+    public StoreOptions withHeapBytes(long bytes) {
+        return new StoreOptions(
+                backend,
+                flushIntervalNanos,
+                flushOperationsMax,
+                overlayBytesMax,
+                compactionBatchMax,
+                compactionPauseNanos,
+                indexBytesOf(bytes),
+                bytes,
+                onFailure,
+                meter,
+                compresses);
     }
 
     public StoreOptions withFlush(long intervalNanos, int operationsMax, long bytesMax) {
@@ -117,6 +141,7 @@ public record StoreOptions(
                 compactionBatchMax,
                 compactionPauseNanos,
                 indexBytesMax,
+                heapBytes,
                 onFailure,
                 meter,
                 compresses);
@@ -131,6 +156,7 @@ public record StoreOptions(
                 batchMax,
                 pauseNanos,
                 indexBytesMax,
+                heapBytes,
                 onFailure,
                 meter,
                 compresses);
@@ -145,6 +171,7 @@ public record StoreOptions(
                 compactionBatchMax,
                 compactionPauseNanos,
                 bytesMax,
+                heapBytes,
                 onFailure,
                 meter,
                 compresses);
@@ -159,6 +186,7 @@ public record StoreOptions(
                 compactionBatchMax,
                 compactionPauseNanos,
                 indexBytesMax,
+                heapBytes,
                 handler,
                 meter,
                 compresses);
@@ -173,6 +201,7 @@ public record StoreOptions(
                 compactionBatchMax,
                 compactionPauseNanos,
                 indexBytesMax,
+                heapBytes,
                 onFailure,
                 newMeter,
                 compresses);
@@ -187,6 +216,7 @@ public record StoreOptions(
                 compactionBatchMax,
                 compactionPauseNanos,
                 indexBytesMax,
+                heapBytes,
                 onFailure,
                 meter,
                 false);

@@ -174,6 +174,11 @@ public final class WalWriter implements AutoCloseable {
         return published.get(0).name().sequence();
     }
 
+    /** The number of segments that no snapshot has released yet. Thread-safe. */
+    public int heldSegments() {
+        return published.size();
+    }
+
     /** Begins a check of the locked segments, which goes on while the log is written. Thread-safe. */
     public WalScrub scrub() {
         return new WalScrub(published.stream().map(WalReader.Held::segment).toList());

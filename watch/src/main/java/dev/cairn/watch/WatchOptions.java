@@ -47,14 +47,14 @@ public record WatchOptions(
     }
 
     /** The limits of a server that accepts requests of at most {@code maxRequestBytes}. */
-    public static WatchOptions of(long progressNotifyIntervalNanos, int maxRequestBytes) {
+    public static WatchOptions of(long progressNotifyIntervalNanos, int maxRequestBytes, long heapBytes) {
         return new WatchOptions(
                 progressNotifyIntervalNanos,
                 Math.addExact(maxRequestBytes, MESSAGE_OVERHEAD_BYTES),
                 1 << 20,
                 1000,
                 1 << 20,
-                Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 4),
+                Math.min(64 << 20, heapBytes / 4),
                 1000,
                 1 << 20,
                 1024,
@@ -63,7 +63,7 @@ public record WatchOptions(
 
     /** etcd's defaults. */
     public static WatchOptions defaults() {
-        return of(TimeUnit.MINUTES.toNanos(10), 1536 << 10);
+        return of(TimeUnit.MINUTES.toNanos(10), 1536 << 10, Runtime.getRuntime().maxMemory());
     }
 
     private static void atLeastOne(long value, String name) {

@@ -1,7 +1,5 @@
 package dev.cairn.mvcc.compaction;
 
-import java.util.function.BiConsumer;
-import java.util.BitSet;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.Cursor;
@@ -15,6 +13,8 @@ import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.view.ReadView;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -282,6 +282,11 @@ public final class StoreFlusher implements Flusher {
         }
     }
 
+    @Override
+    public void finishCompactions() {
+        flushAndOpen().close();
+    }
+
     public StoreImage image(CompactionPins pins) {
         lock.lock();
         try {

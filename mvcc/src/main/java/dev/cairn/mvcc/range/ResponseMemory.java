@@ -15,10 +15,6 @@ public final class ResponseMemory {
     /** The limit is the maximum heap size divided by this number. */
     private static final int HEAP_PARTS = 4;
 
-    /** Shared by the whole process, like the heap. */
-    private static final ResponseMemory OF_PROCESS =
-            new ResponseMemory(Runtime.getRuntime().maxMemory() / HEAP_PARTS);
-
     private final long bytesMax;
     private final AtomicLong taken = new AtomicLong();
 
@@ -27,9 +23,9 @@ public final class ResponseMemory {
         this.bytesMax = bytesMax;
     }
 
-    /** The instance for all responses of this process. Its limit is a quarter of the heap. */
-    public static ResponseMemory ofProcess() {
-        return OF_PROCESS;
+    /** For all responses of a member: a quarter of its heap. */
+    public static ResponseMemory ofHeap(long heapBytes) {
+        return new ResponseMemory(heapBytes / HEAP_PARTS);
     }
 
     public long bytesMax() {

@@ -54,8 +54,7 @@ public final class StoreLoader implements AutoCloseable {
     private static final long BATCH_BYTES_MAX = 16L << 20;
     private static final int BATCH_REVISIONS_MAX = 50_000;
 
-    private static final long KEYS_BYTES_MAX =
-            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+    private static final long KEYS_BYTES_MAX = 64L << 20;
 
     /** Estimated memory overhead of a revision besides its bytes. Deliberately high, like the following values. */
     private static final int REVISION_OVERHEAD_BYTES = 300;
@@ -65,6 +64,7 @@ public final class StoreLoader implements AutoCloseable {
 
     private final Backend backend;
     private final RevisionWriter writer;
+    private final long keysBytesMax;
 
     private final List<ImportedRevision> batch = new ArrayList<>();
     private final List<Row> pairs = new ArrayList<>();
@@ -100,7 +100,8 @@ public final class StoreLoader implements AutoCloseable {
         }
     }
 
-    private StoreLoader(Backend backend, RevisionWriter writer) {
+    private StoreLoader(Backend backend, RevisionWriter writer, long heapBytes) {
+        this.keysBytesMax = Math.min(KEYS_BYTES_MAX, heapBytes / 8);
         this.backend = backend;
         this.writer = writer;
     }
@@ -108,7 +109,7 @@ public final class StoreLoader implements AutoCloseable {
     /**
      * Opens an empty store for loading.
      *
-     * @param options the location of the new store, and whether it compresses; all other options are ignored
+     * @param options the location of the new store, its heap, and whether it compresses; others are ignored
      * @throws IllegalStateException when the store is not empty
      * @throws BackendException when the storage cannot be opened
      */
@@ -118,7 +119,7 @@ public final class StoreLoader implements AutoCloseable {
                 ChecksummedBackend.forLoading(options.backend().openForLoading(Layout.TABLES), Layout.TABLES, failure);
         try {
             checkEmpty(backend);
-            return new StoreLoader(backend, new RevisionWriter(failure, options.compresses()));
+            return new StoreLoader(backend, new RevisionWriter(failure, options.compresses()), options.heapBytes());
         } catch (RuntimeException e) {
             backend.close();
             throw e;
@@ -226,7 +227,7 @@ public final class StoreLoader implements AutoCloseable {
                 }
             }
             records.finish();
-            if (slotBytes >= KEYS_BYTES_MAX) {
+            if (slotBytes >= keysBytesMax) {
                 writeKeys(txn);
             }
             txn.commit();

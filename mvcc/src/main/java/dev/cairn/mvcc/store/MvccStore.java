@@ -113,6 +113,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     private final long overlayBytesMax;
     private final HistoryReader history;
     private final AppliedState appliedAtOpen;
+    private final ResponseMemory responseMemory;
     private final ResponseRetention.Factory retentionFactory;
 
     // Confined to the apply loop once the loop runs.
@@ -138,7 +139,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         this.history = new HistoryReader(state, pins);
         this.leaseScan = LeaseKeyScan.none(state);
         this.appliedAtOpen = recovered.applied();
-        this.retentionFactory = new ResponseRetention.Factory(state, pins, ResponseMemory.ofProcess());
+        this.responseMemory = ResponseMemory.ofHeap(options.heapBytes());
+        this.retentionFactory = new ResponseRetention.Factory(state, pins, responseMemory);
         this.appliedIndex = recovered.applied().index();
         accounting.quotas().restore(tables);
     }
@@ -804,5 +806,10 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     @Override
     public void close() {
         flusher.close();
+    }
+
+    /** The memory that all responses of this member share. */
+    public ResponseMemory responseMemory() {
+        return responseMemory;
     }
 }

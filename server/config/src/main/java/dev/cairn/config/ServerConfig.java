@@ -33,11 +33,15 @@ public final class ServerConfig {
     private final List<Notice> notices;
     private final FileSystem dataFiles;
 
+    /** The memory budget of a member inside an application; 0 for a member that has its process to itself. */
+    private final long budgetBytes;
+
     ServerConfig(Values values, List<Notice> notices) {
-        this(values, notices, FileSystems.getDefault());
+        this(values, notices, FileSystems.getDefault(), 0);
     }
 
-    private ServerConfig(Values values, List<Notice> notices, FileSystem dataFiles) {
+    private ServerConfig(Values values, List<Notice> notices, FileSystem dataFiles, long budgetBytes) {
+        this.budgetBytes = budgetBytes;
         this.dataFiles = dataFiles;
         this.values = values;
         this.notices = List.copyOf(notices);
@@ -45,7 +49,40 @@ public final class ServerConfig {
 
     /** The same configuration with the data and log directories in another file system. */
     public ServerConfig withDataIn(FileSystem files) {
-        return new ServerConfig(values, notices, files);
+        return new ServerConfig(values, notices, files, budgetBytes);
+    }
+
+    /** The same configuration for a member that shares its JVM, and takes this much of the heap for its own. */
+    public ServerConfig embedded(long heapBytes) {
+        List<Notice> relevant = notices.stream()
+                .filter(notice -> !notice.message().equals(Validation.SINGLE_PORT))
+                .toList();
+        return new ServerConfig(values, relevant, dataFiles, heapBytes);
+    }
+
+    /** The same configuration without a listener for clients, which no flag can ask for. */
+    public ServerConfig withoutClientPort() {
+        return without(Options.LISTEN_CLIENT_URLS);
+    }
+
+    /** The same configuration without a listener for peers. */
+    public ServerConfig withoutPeerPort() {
+        return without(Options.LISTEN_PEER_URLS);
+    }
+
+    private ServerConfig without(Option<List<EtcdUrl>> listeners) {
+        Values changed = values.copy();
+        changed.put(listeners, List.of());
+        return new ServerConfig(changed, notices, dataFiles, budgetBytes);
+    }
+
+    public boolean isEmbedded() {
+        return budgetBytes > 0;
+    }
+
+    /** The size of the heap from which all limits of queues and caches are derived. */
+    public long heapBytes() {
+        return isEmbedded() ? budgetBytes : Runtime.getRuntime().maxMemory();
     }
 
     /** The value of an option as given, or its default. */

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Stateless; its only I/O is a look-up of the host's address.
  */
 final class Validation {
+    static final String SINGLE_PORT =
+            "Running http and grpc server on single port. This is not recommended for production.";
+
     static final String ADVERTISE_MISSING =
             "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
@@ -55,8 +58,7 @@ final class Validation {
         bindable(values.get(Options.LISTEN_PEER_URLS));
         bindable(values.get(Options.LISTEN_CLIENT_URLS));
         if (values.get(Options.LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
-            notices.add(Notice.warn(
-                    "Running http and grpc server on single port. This is not recommended for production."));
+            notices.add(Notice.warn(SINGLE_PORT));
         }
         bindable(values.get(Options.LISTEN_CLIENT_HTTP_URLS));
         bindable(values.get(Options.LISTEN_METRICS_URLS));

@@ -10,6 +10,12 @@ import java.util.Map;
 final class Values {
     private final Map<Option<?>, Object> given = new HashMap<>();
 
+    Values copy() {
+        Values copy = new Values();
+        copy.given.putAll(given);
+        return copy;
+    }
+
     /** Whether any source has set the option, to whatever value. */
     boolean isGiven(Option<?> option) {
         return given.containsKey(option);

@@ -34,8 +34,7 @@ public final class GrpcConnections {
     private final Set<GrpcConnection> connections = new HashSet<>();
     private final Map<EventLoop, ConnectionWakeups> wakeups = new ConcurrentHashMap<>();
     private final @Nullable HttpRequestHandler httpHandler;
-    private final AtomicLong compressionRoom =
-            new AtomicLong(Runtime.getRuntime().maxMemory() / COMPRESSED_PART);
+    private final AtomicLong compressionRoom;
     private boolean draining;
 
     /**
@@ -52,6 +51,7 @@ public final class GrpcConnections {
             @Nullable HttpRequestHandler httpHandler) {
         this.httpHandler = httpHandler;
         this.settings = settings;
+        this.compressionRoom = new AtomicLong(settings.heapBytes() / COMPRESSED_PART);
         this.context = context;
         this.methods = methods;
         this.tracers = tracers;

@@ -12,6 +12,7 @@ import java.time.Duration;
  * @param keepAliveTimeout how long the client may take to answer that ping
  * @param pingIntervalMin minimum interval of a client's pings; a client that repeatedly pings sooner is disconnected
  * @param settingsLimit how long a client may take to send its preface and settings
+ * @param heapBytes the heap of which compressed responses take a share
  */
 public record GrpcSettings(
         int messageBytesMax,
@@ -20,7 +21,8 @@ public record GrpcSettings(
         Duration keepAlive,
         Duration keepAliveTimeout,
         Duration pingIntervalMin,
-        Duration settingsLimit) {
+        Duration settingsLimit,
+        long heapBytes) {
     /** Whether the server pings idle clients. */
     public boolean keepsAlive() {
         return isPositive(keepAlive) && isPositive(keepAliveTimeout);

@@ -117,7 +117,8 @@ final class EchoServer implements AutoCloseable {
                 keepAlive,
                 keepAliveTimeout,
                 PING_INTERVAL_MIN,
-                Duration.ofSeconds(20));
+                Duration.ofSeconds(20),
+                Runtime.getRuntime().maxMemory());
         connections = new GrpcConnections(
                 settings, Context.ROOT, new Methods(service().bindService()), tracers, pages);
         if (ours) {

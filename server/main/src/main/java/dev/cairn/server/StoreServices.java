@@ -55,7 +55,8 @@ record StoreServices(ServerServiceDefinition kv, ServerServiceDefinition watch, 
                                 core.stateMachine().headers(),
                                 access,
                                 core.replication()::nextId,
-                                readers)
+                                readers,
+                                core.stateMachine().store().responseMemory())
                         .bind());
     }
 }

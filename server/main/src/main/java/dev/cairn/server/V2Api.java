@@ -117,6 +117,12 @@ final class V2Api {
         Caller.inContext(root)
                 .withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended))
                 .run(() -> calls[0] = services.ofCurrentCaller());
-        return new MemberV3Store(calls[0], core.replication().status(), executor, readers, audit);
+        return new MemberV3Store(
+                calls[0],
+                core.replication().status(),
+                executor,
+                readers,
+                audit,
+                core.stateMachine().store().responseMemory());
     }
 }

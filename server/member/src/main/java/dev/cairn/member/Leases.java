@@ -47,7 +47,7 @@ public final class Leases {
         role = new LeaseRole(
                 lessor, TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), environment::wakeHouse);
         store.setLeases(lessor);
-        memory = LeaseMemory.ofHeap(lessor);
+        memory = LeaseMemory.ofHeap(lessor, config.heapBytes());
         renewals = new LeaseRenewals(lessor, replication.status(), replication.reads(), clock);
     }
 

@@ -5,6 +5,7 @@ import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.loop.ElectionTickAdvance;
+import dev.cairn.member.loop.HeapShare;
 import dev.cairn.member.loop.LeaderChangeLog;
 import dev.cairn.member.loop.RaftLoop;
 import dev.cairn.member.loop.Slf4jRaftLogger;
@@ -56,6 +57,7 @@ public final class MemberCore {
     private final Repairs repairs;
     private final MemberPublisher publisher;
     private final LeaderChangeLog leaderLog;
+    private final Runnable onLeader;
     private final RaftNode raft;
     private final RaftLoop raftLoop;
     private final CompletableFuture<Void> versionDecided = new CompletableFuture<>();
@@ -89,6 +91,7 @@ public final class MemberCore {
         housekeeping = new Housekeeping(config, replication, stateMachine, environment);
         repairs = new Repairs(config, replication, stateMachine, access, meter, environment);
 
+        onLeader = environment::leaderChanged;
         leaderLog = new LeaderChangeLog(replication.memberId());
         // Must be set before the Raft core can send messages to members.
         replication.cluster().setListener(new MembershipChanges());
@@ -130,6 +133,7 @@ public final class MemberCore {
                         this::onRole),
                 config.heartbeatIntervalMillis(),
                 config.snapshotCatchupEntries(),
+                new HeapShare(config.heapBytes()),
                 replication.pins(),
                 clock.nanos());
     }
@@ -243,6 +247,7 @@ public final class MemberCore {
         }
         meter.leaderChanged(leader);
         leaderLog.onLeader(leader, term);
+        onLeader.run();
     }
 
     /** Informs the other parts about changes of the cluster. */

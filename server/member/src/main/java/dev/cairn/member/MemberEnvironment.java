@@ -55,6 +55,9 @@ public interface MemberEnvironment {
     /** A lease has ended by an entry of this user that no request of this member waits for. Apply loop. */
     default void leaseEnded(String user, Revocation ended) {}
 
+    /** The status has a new leader or none, or this member has a new role. Raft loop. */
+    default void leaderChanged() {}
+
     /** Creates the pools of the core. */
     ThreadOwner threads();
 

@@ -3,6 +3,7 @@ package dev.cairn.member;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.loop.HeapShare;
 import dev.cairn.member.loop.LogLoop;
 import dev.cairn.member.loop.LogPins;
 import dev.cairn.member.loop.MeteredProposer;
@@ -57,7 +58,8 @@ public final class Replication {
         cluster = new Cluster(state.identity(), state.store());
         status = new StatusBoard(appliedIndex, clock);
         ids = new RequestIds(state.identity().memberId(), environment.wallClockMillis());
-        inbox = new RaftInbox(environment::wakeRaft, environment::runRaft);
+        HeapShare heap = new HeapShare(config.heapBytes());
+        inbox = new RaftInbox(heap, environment::wakeRaft, environment::runRaft);
         peers = environment.connect(cluster, inbox, pins);
         proposals = new Proposals(
                 ids,
@@ -67,6 +69,7 @@ public final class Replication {
                 config.isEnabled(FeatureGate.PRIORITY_REQUEST),
                 new TimeoutCause(
                         status, config.electionTimeoutMillis(), new QuorumContact(cluster, status, peers)::heldSince),
+                heap,
                 environment::wakeRaft,
                 clock);
         internalProposer = new MeteredProposer(proposals, meter.server());
@@ -82,6 +85,7 @@ public final class Replication {
                 state.hardState(),
                 state.snapshots(),
                 environment.onDurable(inbox::durable),
+                heap,
                 environment::wakeLog);
     }
 

@@ -64,7 +64,8 @@ public final class StateMachine {
                 store::currentRevision);
         watches = new WatchHub(
                 store,
-                WatchOptions.of(config.watchProgressNotifyInterval().toNanos(), config.maxRequestBytes()),
+                WatchOptions.of(
+                        config.watchProgressNotifyInterval().toNanos(), config.maxRequestBytes(), config.heapBytes()),
                 headers,
                 environment::randomBelow,
                 environment::wakeHouse);

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures unary calls, counts them for their clients, and logs slow ones, with etcd's messages and fields. Each call costs two small objects and two
- * readings of the clock; texts and sizes are computed only for slow calls. Thread-safe.
+ * Measures unary calls, counts them for their clients, and logs slow ones, with etcd's messages and fields. Each call
+ * costs two small objects and two readings of the clock; texts and sizes are computed only for slow calls. Thread-safe.
  */
 public final class CallMeter implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(CallMeter.class);

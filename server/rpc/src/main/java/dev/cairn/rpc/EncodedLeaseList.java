@@ -43,11 +43,11 @@ final class EncodedLeaseList implements EncodedResponse {
     }
 
     /** @throws KvException RESPONSE_TOO_LARGE */
-    static EncodedLeaseList of(ResponseHeader header, Lessor lessor) throws KvException {
-        try (ResponseMemory.Share sorting = ResponseMemory.ofProcess().share()) {
+    static EncodedLeaseList of(ResponseHeader header, Lessor lessor, ResponseMemory responses) throws KvException {
+        try (ResponseMemory.Share sorting = responses.share()) {
             sorting.take(SORTING_BYTES * lessor.size());
             long[] ids = lessor.leases();
-            ResponseMemory.Share memory = ResponseMemory.ofProcess().share();
+            ResponseMemory.Share memory = responses.share();
             memory.take((long) Long.BYTES * ids.length);
             return new EncodedLeaseList(header, ids, memory);
         }

@@ -21,6 +21,7 @@ import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.range.ResponseMemory;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
@@ -62,6 +63,7 @@ public final class LeaseService {
     private final Access access;
     private final LongSupplier ids;
     private final Executor readers;
+    private final ResponseMemory responses;
 
     /**
      * @param renewals of the same lessor
@@ -79,7 +81,9 @@ public final class LeaseService {
             ResponseHeaders headers,
             Access access,
             LongSupplier ids,
-            Executor readers) {
+            Executor readers,
+            ResponseMemory responses) {
+        this.responses = responses;
         this.lessor = lessor;
         this.attachedKeys = AttachedKeys.of(lessor);
         this.renewals = renewals;
@@ -201,7 +205,7 @@ public final class LeaseService {
 
     private void list(StreamObserver<EncodedLeaseList> call) {
         try {
-            Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor));
+            Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor, responses));
         } catch (KvException e) {
             Calls.refuse(call, EtcdError.RESPONSE_TOO_LARGE);
         }

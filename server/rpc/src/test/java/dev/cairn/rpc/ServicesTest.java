@@ -170,7 +170,8 @@ class ServicesTest {
                 headers,
                 withoutAuthentication(),
                 () -> 1,
-                Runnable::run);
+                Runnable::run,
+                store.responseMemory());
     }
 
     @Test

@@ -11,12 +11,14 @@ import java.util.concurrent.Executor;
 public record DiskStorage(ServerConfig config) implements Storage {
     @Override
     public StoreOptions store(Path directory) {
-        return config.unsafeNoFsync() ? StoreOptions.lmdbWithoutSync(directory, quotaBytes()) : replacement(directory);
+        return config.unsafeNoFsync()
+                ? StoreOptions.lmdbWithoutSync(directory, quotaBytes()).withHeapBytes(config.heapBytes())
+                : replacement(directory);
     }
 
     @Override
     public StoreOptions replacement(Path directory) {
-        return StoreOptions.lmdb(directory, quotaBytes());
+        return StoreOptions.lmdb(directory, quotaBytes()).withHeapBytes(config.heapBytes());
     }
 
     @Override

@@ -37,8 +37,7 @@ public final class Bootstrap {
     private static final Duration REQUEST_LIMIT = Duration.ofSeconds(7);
 
     /** The maximum size of the changes in memory that wait for the store's next flush. Less on a small heap. */
-    private static final long OVERLAY_BYTES_MAX =
-            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
+    private static final long OVERLAY_BYTES_MAX = 64L << 20;
 
     /**
      * The caller closes the store and the log, and then the directory.
@@ -71,7 +70,10 @@ public final class Bootstrap {
         try {
             new LastRun(config.memberDir(), config.walDir()).begin(directory.lmdb());
             StoreOptions store = medium.store(directory.lmdb())
-                    .withFlush(config.backendBatchInterval().toNanos(), config.backendBatchLimit(), OVERLAY_BYTES_MAX)
+                    .withFlush(
+                            config.backendBatchInterval().toNanos(),
+                            config.backendBatchLimit(),
+                            Math.min(OVERLAY_BYTES_MAX, config.heapBytes() / 4))
                     .withCompaction(
                             config.compactionBatchLimit(),
                             config.compactionSleepInterval().toNanos())

@@ -45,7 +45,8 @@ public final class TokenProviders {
             AuthTokenSettings settings = config.authTokenSettings();
             return switch (settings.kind()) {
                 case "simple" -> {
-                    LOG.atWarn().log("simple token is not cryptographically signed");
+                    (config.isEmbedded() ? LOG.atInfo() : LOG.atWarn())
+                            .log("simple token is not cryptographically signed");
                     yield new SimpleTokenProvider(random, config.authTokenTtlSeconds(), skippedNanos);
                 }
                 case "jwt" -> new JwtTokenProvider(jwt(settings), skippedNanos);

@@ -23,8 +23,8 @@ public final class LeaseMemory {
         this.bytesMax = bytesMax;
     }
 
-    public static LeaseMemory ofHeap(Lessor lessor) {
-        return new LeaseMemory(lessor, Runtime.getRuntime().maxMemory() / HEAP_PARTS);
+    public static LeaseMemory ofHeap(Lessor lessor, long heapBytes) {
+        return new LeaseMemory(lessor, heapBytes / HEAP_PARTS);
     }
 
     /** Whether the request may be proposed. At the limit, that is one that adds no lease and no key to a lease. */

@@ -11,22 +11,22 @@ import java.util.function.Predicate;
  * <p>Bounded by bytes, and by the timeout of a request. Confined to the Raft loop.
  */
 final class ForwardedProposals {
-    static final long BYTES_MAX = HeapShare.QUEUE_BYTES_MAX / 4;
-
     private record Waiting(Message message, long deadlineNanos) {}
 
+    private final long bytesMax;
     private final long timeoutNanos;
     private final ArrayDeque<Waiting> fresh = new ArrayDeque<>();
     private final ArrayDeque<Waiting> refused = new ArrayDeque<>();
     private long bytes;
 
-    ForwardedProposals(long timeoutNanos) {
+    ForwardedProposals(HeapShare heap, long timeoutNanos) {
+        this.bytesMax = heap.queueBytesMax() / 4;
         this.timeoutNanos = timeoutNanos;
     }
 
     /** Drops the message if the limit is reached. */
     void add(Message proposal, long nowNanos) {
-        if (bytes < BYTES_MAX) {
+        if (bytes < bytesMax) {
             fresh.add(new Waiting(proposal, nowNanos + timeoutNanos));
             bytes += HeapShare.bytesOf(proposal);
         }

@@ -6,30 +6,29 @@ import dev.cairn.raft.message.Message;
  * Memory limits for queued messages and for the log in memory. They are fractions of the heap, so that a member with a
  * small heap also slows down before it runs out of memory.
  */
-final class HeapShare {
-    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
-
-    /** The limit for one queue: an eighth of the heap, at most 256 MiB. */
-    static final long QUEUE_BYTES_MAX = Math.min(256L << 20, HEAP_BYTES / 8);
-
-    /**
-     * The limit for log entries that are kept in memory for members that are being sent a snapshot: a quarter of the
-     * heap.
-     */
-    static final long HELD_BYTES_MAX = HEAP_BYTES / 4;
-
-    /**
-     * The limit for the log in memory while this member still has committed entries to apply: a quarter more than what
-     * may be kept for other members.
-     */
-    static final long LOG_BYTES_MAX = HELD_BYTES_MAX + HELD_BYTES_MAX / 4;
-
+public record HeapShare(long heapBytes) {
     /** Headers, references and padding of the objects. Small entries take more memory than their payload. */
     private static final int MESSAGE_BYTES = 64;
 
     static final int ENTRY_BYTES = 96;
 
-    private HeapShare() {}
+    /** The limit for one queue: an eighth of the heap, at most 256 MiB. */
+    long queueBytesMax() {
+        return Math.min(256L << 20, heapBytes / 8);
+    }
+
+    /** The limit for log entries that are kept in memory for members that are being sent a snapshot. */
+    long heldBytesMax() {
+        return heapBytes / 4;
+    }
+
+    /**
+     * The limit for the log in memory while this member still has committed entries to apply: a quarter more than what
+     * may be kept for other members.
+     */
+    long logBytesMax() {
+        return heldBytesMax() + heldBytesMax() / 4;
+    }
 
     /** The approximate size of the message in memory. */
     static long bytesOf(Message message) {

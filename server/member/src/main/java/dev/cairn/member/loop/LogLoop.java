@@ -32,7 +32,6 @@ import java.util.function.Consumer;
  */
 public final class LogLoop implements Duty {
     private static final int QUEUED_MAX = 4096;
-    private static final long QUEUED_BYTES_MAX = HeapShare.QUEUE_BYTES_MAX;
 
     /** Ends a batch and starts a sync. The messages of a batch have left the queue but still take memory. */
     private static final long WRITE_BYTES_MAX = 16L << 20;
@@ -44,6 +43,7 @@ public final class LogLoop implements Duty {
 
     private record MarkSnapshot(SnapshotMetadata snapshot, Runnable done) implements Work {}
 
+    private final long queuedBytesMax;
     private final WalWriter wal;
     private final SnapStore snapshots;
     private final Consumer<Message> onDurable;
@@ -69,13 +69,19 @@ public final class LogLoop implements Duty {
      * @param wake wakes the thread that runs this loop
      */
     public LogLoop(
-            WalWriter wal, HardState hardState, SnapStore snapshots, Consumer<Message> onDurable, Runnable wake) {
+            WalWriter wal,
+            HardState hardState,
+            SnapStore snapshots,
+            Consumer<Message> onDurable,
+            HeapShare heap,
+            Runnable wake) {
+        this.queuedBytesMax = heap.queueBytesMax();
         this.wal = wal;
         this.snapshots = snapshots;
         this.written = hardState;
         this.latest = hardState;
         this.onDurable = onDurable;
-        this.inbox = new Mailbox<>(QUEUED_MAX, QUEUED_BYTES_MAX, LogLoop::sizeBytes, wake);
+        this.inbox = new Mailbox<>(QUEUED_MAX, queuedBytesMax, LogLoop::sizeBytes, wake);
     }
 
     /** Writes the entries, hard state and snapshot of a storage message. Raft loop only. */
@@ -101,7 +107,7 @@ public final class LogLoop implements Duty {
 
     /** Whether so much is pending that no more entries should be added. Any thread. */
     boolean isBehind() {
-        return inbox.size() > QUEUED_MAX / 2 || inbox.bytes() > QUEUED_BYTES_MAX / 2;
+        return inbox.size() > QUEUED_MAX / 2 || inbox.bytes() > queuedBytesMax / 2;
     }
 
     /** Whether so much is pending that nothing should be added, not even messages without entries. Any thread. */

@@ -31,17 +31,16 @@ final class LogRetention {
     /** etcd's default. A lower number asks for a short log, so nothing more is kept for slow followers. */
     private static final long DEFAULT_RETAINED_ENTRIES = ServerConfig.SNAPSHOT_CATCHUP_ENTRIES_DEFAULT;
 
-    private static final long RETAINED_BYTES_MAX = HeapShare.QUEUE_BYTES_MAX;
-
     /**
      * The newest entries serve only a follower that is behind when the leader changes. A few seconds of writes are
      * enough for that, and 5000 pods would take 60 MB on every member.
      */
-    private static final long NEWEST_BYTES_MAX = Math.min(16L << 20, RETAINED_BYTES_MAX / 2);
+    private static final long NEWEST_BYTES_MAX = 16L << 20;
 
     private final MemoryRaftStorage storage;
     private final long retainedEntries;
     private final long compactEvery;
+    private final HeapShare heap;
     private final LogPins pins;
     private final Supplier<Collection<PeerProgress>> progress;
     private long compactedAt;
@@ -51,11 +50,13 @@ final class LogRetention {
     LogRetention(
             MemoryRaftStorage storage,
             long retainedEntries,
+            HeapShare heap,
             LogPins pins,
             Supplier<Collection<PeerProgress>> progress) {
         this.storage = storage;
         this.retainedEntries = retainedEntries;
         this.compactEvery = Math.max(1, Math.min(retainedEntries, COMPACT_EVERY_ENTRIES));
+        this.heap = heap;
         this.pins = pins;
         this.progress = progress;
     }
@@ -63,6 +64,10 @@ final class LogRetention {
     /** The approximate size of the log in memory. */
     long bytes() {
         return storage.bytes() + HeapShare.ENTRY_BYTES * (storage.lastIndex() - storage.firstIndex() + 1);
+    }
+
+    boolean isFull() {
+        return bytes() > heap.logBytesMax();
     }
 
     /** The log was replaced by a snapshot at this index. */
@@ -78,12 +83,12 @@ final class LogRetention {
             storage.pack(applied);
         }
         boolean due = applied - compactedAt >= compactEvery || bytes() - bytesAfterCompaction > COMPACT_EVERY_BYTES;
-        if (!due && bytes() <= RETAINED_BYTES_MAX) {
+        if (!due && bytes() <= heap.queueBytesMax()) {
             // The usual case. It avoids taking the lock of the pins.
             return;
         }
         long pinned = pins.least(nowNanos);
-        long limit = pinned < applied ? HeapShare.HELD_BYTES_MAX : RETAINED_BYTES_MAX;
+        long limit = pinned < applied ? heap.heldBytesMax() : heap.queueBytesMax();
         if (!due && bytes() <= limit) {
             return;
         }
@@ -93,7 +98,7 @@ final class LogRetention {
         if (!alone) {
             long dispensable = Math.min(beforeNewest(applied), pinned);
             storage.compact(Math.min(dispensable, slowest(applied)));
-            if (bytes() > RETAINED_BYTES_MAX) {
+            if (bytes() > heap.queueBytesMax()) {
                 storage.compact(dispensable);
             }
         }
@@ -108,7 +113,8 @@ final class LogRetention {
         return applied
                 - (retainedEntries > DEFAULT_RETAINED_ENTRIES
                         ? retainedEntries
-                        : storage.countNewest(applied, retainedEntries, NEWEST_BYTES_MAX));
+                        : storage.countNewest(
+                                applied, retainedEntries, Math.min(NEWEST_BYTES_MAX, heap.queueBytesMax() / 2)));
     }
 
     /** The last index of the slowest follower that the log can still serve; at most the applied one. */

@@ -38,17 +38,13 @@ public final class Proposals implements Proposer {
     static final long PRIORITY_APPLY_LAG_MAX = 10_000;
 
     private static final int QUEUED_MAX = 10_000;
-    private static final long QUEUED_BYTES_MAX =
-            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
+    private static final long QUEUED_BYTES_MAX = 64L << 20;
 
     static final int LARGE_BYTES = 64 << 10;
     static final long LARGE_WINDOW_BYTES = 16L << 20;
 
     /** After this time a request no longer counts towards the window, because it may have been lost. */
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    /** Large requests wait here instead of in the log's queue, so they get its share of the heap too. */
-    private static final long LARGE_QUEUED_BYTES_MAX = QUEUED_BYTES_MAX + HeapShare.QUEUE_BYTES_MAX / 2;
 
     /** Requests of about the same size, which are taken in the order of their arrival and so of their deadlines. */
     private static final class Lane {
@@ -108,6 +104,7 @@ public final class Proposals implements Proposer {
             long timeoutMillis,
             boolean revocationsFirst,
             TimeoutCause timeoutCause,
+            HeapShare heap,
             Runnable wake,
             NanoClock clock) {
         this.clock = clock;
@@ -117,8 +114,10 @@ public final class Proposals implements Proposer {
         this.status = status;
         this.requestBytesMax = requestBytesMax;
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-        this.small = new Lane(QUEUED_BYTES_MAX, wake);
-        this.large = new Lane(LARGE_QUEUED_BYTES_MAX, wake);
+        long queuedBytesMax = Math.min(QUEUED_BYTES_MAX, heap.heapBytes() / 4);
+        this.small = new Lane(queuedBytesMax, wake);
+        // Large requests wait here instead of in the log's queue, so they get its share of the heap too.
+        this.large = new Lane(queuedBytesMax + heap.queueBytesMax() / 2, wake);
     }
 
     @Override

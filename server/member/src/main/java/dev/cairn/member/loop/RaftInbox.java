@@ -43,15 +43,13 @@ public final class RaftInbox {
     private final Mailbox<Report> answers;
     private volatile boolean held;
 
-    /** @param wake wakes the thread of the Raft loop */
-    public RaftInbox(Runnable wake) {
-        this(wake, wake);
-    }
-
-    /** @param onAnswer used instead of {@code wake} after answers of the log and apply loops, which hold no lock */
-    public RaftInbox(Runnable wake, Runnable onAnswer) {
+    /**
+     * @param wake wakes the thread of the Raft loop
+     * @param onAnswer used instead of {@code wake} after answers of the log and apply loops, which hold no lock
+     */
+    public RaftInbox(HeapShare heap, Runnable wake, Runnable onAnswer) {
         this.wake = wake;
-        messages = new Mailbox<>(MESSAGES_MAX, HeapShare.QUEUE_BYTES_MAX, HeapShare::bytesOf, wake);
+        messages = new Mailbox<>(MESSAGES_MAX, heap.queueBytesMax(), HeapShare::bytesOf, wake);
         answers = new Mailbox<>(Integer.MAX_VALUE, Long.MAX_VALUE, answer -> 1, onAnswer);
     }
 

@@ -109,11 +109,16 @@ public final class RaftLoop implements Duty {
             Parts parts,
             long tickMillis,
             long retainedEntries,
+            HeapShare heap,
             LogPins holds,
             long nowNanos) {
         this.retention = new LogRetention(
-                storage, retainedEntries, holds, () -> raft.status().progress().values());
-        this.forwarded = new ForwardedProposals(parts.proposals().timeoutNanos());
+                storage,
+                retainedEntries,
+                heap,
+                holds,
+                () -> raft.status().progress().values());
+        this.forwarded = new ForwardedProposals(heap, parts.proposals().timeoutNanos());
         this.memberId = memberId;
         this.raft = raft;
         this.storage = storage;
@@ -266,8 +271,7 @@ public final class RaftLoop implements Duty {
      */
     private boolean isBehind() {
         return parts.log().isBehind()
-                || retention.bytes() > HeapShare.LOG_BYTES_MAX
-                        && hardState.commit() > parts.apply().appliedIndex();
+                || retention.isFull() && hardState.commit() > parts.apply().appliedIndex();
     }
 
     private int tick(long nowNanos) {

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a Raft snapshot whenever enough entries have been applied since the last one, and then releases the log before
- * it.
+ * Writes a Raft snapshot whenever enough entries have been applied since the last one, or large entries have filled
+ * more segments than are to be kept, and then releases the log before it.
  *
  * <p>The apply loop marks an index. This duty, on the housekeeping thread, waits until the store is durable up to that
  * index, writes the {@code .snap} file, and only then has the log record it. So the log never starts after the durable
@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotDuty implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotDuty.class);
     private static final long PURGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** The segment with a new snapshot's index stays, and so does the one that is being written. */
+    private static final int UNRELEASABLE_SEGMENTS = 2;
 
     private record Mark(long index, long term, Cluster.View cluster) {}
 
@@ -105,7 +108,7 @@ public final class SnapshotDuty implements Duty {
 
     /** An entry has been applied. Apply loop only. */
     public void onApplied(long index, long term) {
-        if ((forced || index - lastIndex > entriesBetween) && mark == null) {
+        if ((forced || index - lastIndex > entriesBetween || holdsTooManySegments()) && mark == null) {
             LOG.atInfo()
                     .setMessage("triggering snapshot")
                     .addKeyValue("local-member-applied-index", index)
@@ -116,6 +119,10 @@ public final class SnapshotDuty implements Duty {
             forced = false;
             mark = new Mark(index, term, cluster.view());
         }
+    }
+
+    private boolean holdsTooManySegments() {
+        return segmentsKept > 0 && wal.heldSegments() - UNRELEASABLE_SEGMENTS > segmentsKept;
     }
 
     @Override

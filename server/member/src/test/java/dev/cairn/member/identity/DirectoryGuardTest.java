@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
+import dev.cairn.member.loop.MemberLoops;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -205,7 +206,7 @@ class DirectoryGuardTest {
 
     /** One start of a member. */
     private final class Node {
-        final RaftInbox inbox = new RaftInbox(() -> {});
+        final RaftInbox inbox = new RaftInbox(MemberLoops.HEAP, () -> {}, () -> {});
         final Queue<Runnable> syncs = new ArrayDeque<>();
         final DirectoryGuard guard;
 

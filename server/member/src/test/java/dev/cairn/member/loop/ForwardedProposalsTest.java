@@ -101,7 +101,7 @@ class ForwardedProposalsTest {
     @Test
     void shouldBoundTheProposalsThatWait() throws IOException {
         ByteString large = ByteString.copyFrom(new byte[1 << 20]);
-        int fitting = (int) (ForwardedProposals.BYTES_MAX / large.size());
+        int fitting = (int) (MemberLoops.HEAP.queueBytesMax() / 4 / large.size());
         for (int i = 0; i < 2 * fitting; i++) {
             receive(proposal(large));
         }
@@ -116,7 +116,7 @@ class ForwardedProposalsTest {
     @Test
     void shouldNotBoundProposalsThatNeedNotWait() throws IOException {
         ByteString large = ByteString.copyFrom(new byte[1 << 20]);
-        int count = (int) (2 * ForwardedProposals.BYTES_MAX / large.size());
+        int count = (int) (2 * MemberLoops.HEAP.queueBytesMax() / 4 / large.size());
         receive(fromOther(MessageType.HEARTBEAT, TERM));
         for (int i = 0; i < count; i++) {
             member.inbox.deliver(proposal(large).build());

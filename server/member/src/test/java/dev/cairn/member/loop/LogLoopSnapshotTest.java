@@ -58,7 +58,7 @@ class LogLoopSnapshotTest {
                         fileBeforeSync.add(Files.exists(snap.resolve("0000000000000002-0000000000000064.snap")));
                     }
                 }));
-        loop = new LogLoop(log, state, new SnapStore(snap), this::onDurable, () -> {});
+        loop = new LogLoop(log, state, new SnapStore(snap), this::onDurable, MemberLoops.HEAP, () -> {});
     }
 
     private void onDurable(Message message) {

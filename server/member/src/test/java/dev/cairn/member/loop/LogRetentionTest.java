@@ -23,6 +23,7 @@ class LogRetentionTest {
         return new LogRetention(
                 storage,
                 retained,
+                MemberLoops.HEAP,
                 new LogPins(),
                 () -> List.of(
                         new PeerProgress(PeerProgress.State.PROBE, match, match + 1, false, true, false, 0, 0, false)));
@@ -34,7 +35,7 @@ class LogRetentionTest {
             long index = storage.lastIndex() + 1;
             storage.append(List.of(new Entry(1, index, EntryType.NORMAL, data)));
             retention.onApplied(index, MEMBERS, 0);
-            assertThat(retention.bytes()).isLessThanOrEqualTo(HeapShare.QUEUE_BYTES_MAX);
+            assertThat(retention.bytes()).isLessThanOrEqualTo(MemberLoops.HEAP.queueBytesMax());
         }
     }
 

@@ -44,6 +44,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * hand or on threads.
  */
 public final class MemberLoops {
+    public static final HeapShare HEAP = new HeapShare(512L << 20);
     public static final long ID = 7;
     public static final long TICK_MILLIS = 100;
 
@@ -115,6 +116,7 @@ public final class MemberLoops {
                 setup.timeoutMillis,
                 false,
                 new TimeoutCause(status, 0, since -> true),
+                HEAP,
                 setup.runRaft,
                 NanoClock.SYSTEM);
         reads = new ReadIndexQueue(
@@ -126,8 +128,8 @@ public final class MemberLoops {
                 setup.runRaft,
                 NanoClock.SYSTEM);
         control = new RaftControl(ids, status, setup.timeoutMillis, () -> {}, setup.wakeRaft, NanoClock.SYSTEM);
-        inbox = new RaftInbox(setup.wakeRaft, setup.runRaft);
-        log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, setup.wakeLog);
+        inbox = new RaftInbox(HEAP, setup.wakeRaft, setup.runRaft);
+        log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, HEAP, setup.wakeLog);
         Applier applier =
                 PlainApplier.of(store, lessor, new ClusterChanges(cluster, 1, control, () -> {}), proposals::settle);
         apply = new ApplyLoop(
@@ -141,6 +143,7 @@ public final class MemberLoops {
                 parts,
                 TICK_MILLIS,
                 setup.retainedEntries,
+                HEAP,
                 new LogPins(),
                 setup.nowNanos);
     }

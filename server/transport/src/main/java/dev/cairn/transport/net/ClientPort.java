@@ -223,7 +223,8 @@ public final class ClientPort {
                 config.grpcKeepaliveInterval(),
                 config.grpcKeepaliveTimeout(),
                 config.grpcKeepaliveMinTime(),
-                firstBytesLimit);
+                firstBytesLimit,
+                config.heapBytes());
         ServedMethods methods = new ServedMethods(content);
         ServerStreamTracer.Factory tracers = new ServerStreamTracer.Factory() {
             @Override

@@ -44,7 +44,8 @@ public final class MemberV3Store implements V3Store {
     /** The maximum length of a response with more than one key. */
     private static final int PAGE_BYTES_MAX = 4 << 20;
 
-    private final ResponseMemory.Share held = ResponseMemory.ofProcess().share();
+    private final ResponseMemory responses;
+    private final ResponseMemory.Share held;
     private final MemberCalls calls;
     private final MemberStatus status;
     private final Executor callbacks;
@@ -55,7 +56,15 @@ public final class MemberV3Store implements V3Store {
      * @param callbacks runs the callbacks of the calls
      * @param readers runs long tasks; bounded, rejects tasks when it is full
      */
-    public MemberV3Store(MemberCalls calls, MemberStatus status, Executor callbacks, Executor readers, AuditLog audit) {
+    public MemberV3Store(
+            MemberCalls calls,
+            MemberStatus status,
+            Executor callbacks,
+            Executor readers,
+            AuditLog audit,
+            ResponseMemory responses) {
+        this.responses = responses;
+        this.held = responses.share();
         this.audit = audit;
         this.calls = calls;
         this.status = status;
@@ -65,7 +74,7 @@ public final class MemberV3Store implements V3Store {
 
     @Override
     public CompletionStage<RangeResponse> range(RangeRequest request) {
-        ResponseMemory.Share memory = ResponseMemory.ofProcess().share();
+        ResponseMemory.Share memory = responses.share();
         int bytesMax = request.getLimit() == 1 ? Integer.MAX_VALUE : PAGE_BYTES_MAX;
         MethodDescriptor<RangeRequest, Optional<RangeResponse>> method = KVGrpc.getRangeMethod().toBuilder(
                         KVGrpc.getRangeMethod().getRequestMarshaller(), new BoundedMarshaller(bytesMax, memory))
