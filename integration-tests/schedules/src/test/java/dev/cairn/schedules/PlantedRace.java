@@ -102,11 +102,22 @@ enum PlantedRace {
             new Edit(
                     Sources.MEMBER + "thread/FairReads.java",
                     "lane.clockNanos += tookNanos;\n            offer(lane);",
-                    "if (was) { offer(lane); }"));
+                    "if (was) { offer(lane); }")),
+
+    /** A call looks whether the port is closed before the port knows of the call. */
+    CALL_AFTER_CLOSE(
+            Scenario.IN_PROCESS,
+            1,
+            "ended calls",
+            new Edit(
+                    Sources.IN_PROCESS + "InProcessPort.java",
+                    "open.add(call);\n        if (closed) {",
+                    "boolean was = closed; open.add(call); if (was) {"));
 
     private static final class Sources {
         static final Path ROOT = Path.of("..", "..");
         static final String STORE = "mvcc/src/main/java/dev/cairn/mvcc/";
+        static final String IN_PROCESS = "server/transport/src/main/java/dev/cairn/transport/inprocess/";
         static final String MEMBER = "server/member/src/main/java/dev/cairn/member/";
     }
 

@@ -9,7 +9,8 @@ enum Scenario {
     STOP(schedule -> new StopScenario(schedule).run()),
     LEASES(schedule -> new LeaseScenario(schedule).run()),
     AUDIT(schedule -> new AuditScenario(schedule).run()),
-    READS(schedule -> new FairReadsScenario(schedule).run());
+    READS(schedule -> new FairReadsScenario(schedule).run()),
+    IN_PROCESS(schedule -> new InProcessScenario(schedule).run());
 
     /** Runs on the first thread of a schedule, and ends all threads that it starts. */
     interface Body {

@@ -25,6 +25,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,25 +44,43 @@ public final class AutoRepair {
     private static final Duration THREADS_LIMIT = Duration.ofSeconds(10);
 
     private final ServerConfig config;
-    private final PeerRoutes routes;
+    private final Supplier<EventLoops> network;
+    private final UnaryOperator<Metrics> renewal;
     private final RepairFiles files;
     private final Object lock = new Object();
 
     // Guarded by the lock.
-    private Metrics metrics = new Metrics();
+    private Metrics metrics;
     private @Nullable Cluster cluster;
     private boolean begun;
 
     /** Whether the next start is the first under a new ID. */
     private boolean joining;
 
-    public AutoRepair(ServerConfig config, PeerRoutes routes) {
+    /**
+     * @param network opens the event loops on which a repair asks its peers
+     * @param metrics those of the first start
+     * @param renewal returns new metrics that follow the given ones
+     */
+    public AutoRepair(
+            ServerConfig config, Supplier<EventLoops> network, Metrics metrics, UnaryOperator<Metrics> renewal) {
         this.config = config;
-        this.routes = routes;
+        this.network = network;
+        this.metrics = metrics;
+        this.renewal = renewal;
         files = new RepairFiles(config.memberDir(), config.walDir());
     }
 
-    /** The metrics for the next start. After a repair they are new ones, in which its counters go on. */
+    /** For a member in its own process. The counters of repairs go on from one start to the next. */
+    static AutoRepair ofProcess(ServerConfig config) {
+        return new AutoRepair(config, EventLoops::open, new Metrics(), before -> {
+            Metrics next = new Metrics();
+            next.repair.continueFrom(before.repair);
+            return next;
+        });
+    }
+
+    /** The metrics for the next start. After a repair they are new ones. */
     public Metrics metrics() {
         synchronized (lock) {
             return metrics;
@@ -172,18 +192,17 @@ public final class AutoRepair {
     /** A member registers its series once, and before the first scrape. */
     private Metrics renewMetrics() {
         synchronized (lock) {
-            Metrics next = new Metrics();
-            next.repair.continueFrom(metrics.repair);
-            metrics = next;
-            return next;
+            metrics = renewal.apply(metrics);
+            return metrics;
         }
     }
 
     private boolean ask(Metrics waiting) throws IOException, InterruptedException {
         waiting.repair.active.set(true);
-        EventLoops loops = EventLoops.open();
+        EventLoops loops = network.get();
         try (loops;
-                PeerLinks links = new PeerLinks(config, loops, PeerTls.of(config), routes, waiting, () -> {})) {
+                PeerLinks links =
+                        new PeerLinks(config, loops, PeerTls.of(config), PeerRoutes.DIRECT, waiting, () -> {})) {
             Repair repair = repair(PeerRepairs.transport(links.client()), waiting);
             RepairPages pages = RepairPages.serve(config, loops, waiting, repair::waitingFor);
             try (pages) {

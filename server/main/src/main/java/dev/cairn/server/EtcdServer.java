@@ -44,6 +44,7 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.membership.RaftGroup;
+import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
@@ -71,6 +72,7 @@ import dev.cairn.transport.tls.PeerTls;
 import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.StoreCounters;
 import dev.cairn.v2.http.SystemClocks;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import java.io.IOException;
@@ -372,7 +374,9 @@ public final class EtcdServer implements AutoCloseable {
 
     /** The services for the client port. */
     public List<ServerServiceDefinition> services() {
-        return services.all();
+        return services.all().stream()
+                .map(service -> ServerInterceptors.intercept(service, host.interceptors()))
+                .toList();
     }
 
     /** The v2 API; null if it is not served. */
@@ -475,6 +479,11 @@ public final class EtcdServer implements AutoCloseable {
     /** Handles promotions that other members forward for their clients. */
     Promotion promotion() {
         return services.promotion();
+    }
+
+    /** Changes the membership without a check of permissions. */
+    public Reconfiguration reconfiguration() {
+        return services.reconfiguration();
     }
 
     /** Replaces other members that ask for it. */
@@ -673,6 +682,11 @@ public final class EtcdServer implements AutoCloseable {
         @Override
         public long skippedNanos() {
             return host.skippedNanos().getAsLong();
+        }
+
+        @Override
+        public void leaderChanged() {
+            host.onLeader().run();
         }
 
         @Override

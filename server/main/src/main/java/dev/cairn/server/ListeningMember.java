@@ -7,6 +7,7 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.net.ClientPort;
+import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.tls.PeerTls;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -25,10 +26,20 @@ public final class ListeningMember {
 
     private final ServerConfig config;
     private final PeerPort peers;
-    private final ClientPort clients;
+    private final EventLoops loops;
+    private final ClientPort.Content content;
     private final EtcdServer server;
+    private volatile ClientPort clients;
 
-    private ListeningMember(ServerConfig config, PeerPort peers, ClientPort clients, EtcdServer server) {
+    private ListeningMember(
+            ServerConfig config,
+            PeerPort peers,
+            ClientPort clients,
+            EventLoops loops,
+            ClientPort.Content content,
+            EtcdServer server) {
+        this.loops = loops;
+        this.content = content;
         this.config = config;
         this.peers = peers;
         this.clients = clients;
@@ -60,11 +71,16 @@ public final class ListeningMember {
         member.complete(server);
         content.complete(new ClientPortHandlers(config, server, metrics).content());
         peerContent.complete(PeerPortHandlers.of(server));
-        return new ListeningMember(config, peers, clients, server);
+        return new ListeningMember(config, peers, clients, host.loops(), content.join(), server);
     }
 
     public EtcdServer server() {
         return server;
+    }
+
+    /** What the client port serves. */
+    public ClientPort.Content content() {
+        return content;
     }
 
     List<SocketAddress> clientAddresses() {
@@ -89,6 +105,18 @@ public final class ListeningMember {
     public void serveClients() {
         clients.serve();
         LOG.info("ready to serve client requests");
+    }
+
+    /** Closes the client port and its connections at once. The member stays in its cluster. */
+    public void cutClients() {
+        clients.cut();
+    }
+
+    /** Binds the client port again after {@link #cutClients}. Connections wait for {@link #serveClients}. */
+    public void bindClients() throws IOException {
+        ClientPort port = ClientPort.bind(config, loops, () -> content);
+        port.serveMetrics();
+        clients = port;
     }
 
     /** Transfers leadership, lets running calls finish, and closes the member. */

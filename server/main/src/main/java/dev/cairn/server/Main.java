@@ -18,7 +18,6 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.corruption.Damage;
 import dev.cairn.member.thread.ThreadStacks;
 import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.peers.PeerRoutes;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.logging.StartConfigurator;
 import dev.cairn.telemetry.systemd.ServiceManager;
@@ -186,7 +185,7 @@ public final class Main {
     private static void serve(ServerConfig config, boolean hint, Logger log)
             throws IOException, StartException, InterruptedException {
         HeapTrimmer trimmer = HeapTrimmer.ofProcess();
-        AutoRepair repair = new AutoRepair(config, PeerRoutes.DIRECT);
+        AutoRepair repair = AutoRepair.ofProcess(config);
         boolean belongs = true;
         while (belongs) {
             belongs = repair.resume() && runUntilRepair(config, repair, trimmer, hint, log);

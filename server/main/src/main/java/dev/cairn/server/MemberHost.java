@@ -5,6 +5,8 @@ import dev.cairn.backup.recovery.Storage;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.peers.PeerRoutes;
 import dev.cairn.transport.net.EventLoops;
+import io.grpc.ServerInterceptor;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
@@ -16,6 +18,8 @@ import java.util.function.LongUnaryOperator;
  * @param loops the caller closes them after the member
  * @param skippedNanos the sum of all jumps of a virtual clock. Leases and tokens age by it; timeouts do not
  * @param randomBelow returns a random number from 0 to its argument, exclusive
+ * @param interceptors see every call of a client before the services do
+ * @param onLeader runs on the Raft loop after the leader may have changed, and must not block
  * @param onFailure receives a thread's name and the reason why the member cannot continue; it must end the process or
  *     have another thread stop the member
  */
@@ -25,6 +29,8 @@ public record MemberHost(
         PeerRoutes routes,
         LongSupplier skippedNanos,
         LongUnaryOperator randomBelow,
+        List<ServerInterceptor> interceptors,
+        Runnable onLeader,
         BiConsumer<String, Throwable> onFailure) {
     /** The real disk, network and time. */
     public static MemberHost ofProcess(ServerConfig config, EventLoops loops, BiConsumer<String, Throwable> onFailure) {
@@ -34,6 +40,8 @@ public record MemberHost(
                 PeerRoutes.DIRECT,
                 () -> 0,
                 bound -> ThreadLocalRandom.current().nextLong(bound),
+                List.of(),
+                () -> {},
                 onFailure);
     }
 }

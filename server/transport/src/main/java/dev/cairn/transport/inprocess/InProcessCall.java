@@ -1,0 +1,245 @@
+package dev.cairn.transport.inprocess;
+
+import dev.cairn.transport.net.EventLoops;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One call, as both its service and its caller see it. The service gets its events on the {@link CallLane}. The
+ * caller's listener runs on the thread that responds. Thread-safe.
+ *
+ * @param <Q> the request
+ * @param <S> the response as the service sends it, which may be encoded already
+ * @param <R> the response as the caller reads it
+ */
+final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStream<Q> {
+    private static final Logger LOG = LoggerFactory.getLogger(InProcessCall.class);
+
+    private final ServerMethodDefinition<Q, S> served;
+    private final MethodDescriptor<Q, R> expected;
+    private final CallLane lane;
+    private final ServerStreamTracer tracer;
+    private final ClientStream.Listener<R> caller;
+    private final Set<InProcessCall<?, ?, ?>> open;
+    private final Attributes attributes;
+    private final Context.CancellableContext context = Context.ROOT.withCancellation();
+    private final AtomicBoolean ended = new AtomicBoolean();
+    private volatile boolean cancelled;
+    private volatile boolean ready = true;
+
+    // Confined to the lane.
+    private ServerCall.Listener<Q> service = new ServerCall.Listener<>() {};
+    private @Nullable Q offered;
+    private long wanted;
+    private int requests;
+    private int responses;
+
+    /** @param open the call removes itself at its end */
+    InProcessCall(
+            ServerMethodDefinition<Q, S> served,
+            MethodDescriptor<Q, R> expected,
+            CallLane lane,
+            ServerStreamTracer tracer,
+            ClientStream.Listener<R> caller,
+            Set<InProcessCall<?, ?, ?>> open) {
+        this.served = served;
+        this.expected = expected;
+        this.lane = lane;
+        this.tracer = tracer;
+        this.caller = caller;
+        this.open = open;
+        this.attributes = Attributes.newBuilder()
+                .set(EventLoops.OF_CONNECTION, lane)
+                .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, InProcessPort.ADDRESS)
+                .build();
+    }
+
+    /** The first event of the lane. */
+    void begin(Metadata headers, Q request) {
+        offered = request;
+        whileOpen(() -> service = served.getServerCallHandler().startCall(this, headers));
+    }
+
+    @Override
+    public void offer(Q request) {
+        onLane(() -> {
+            offered = offered == null ? request : offered;
+            deliver();
+        });
+    }
+
+    @Override
+    public void request(int count) {
+        onLane(() -> {
+            wanted += count;
+            deliver();
+        });
+    }
+
+    private void deliver() {
+        Q request = offered;
+        if (request != null && wanted > 0) {
+            offered = null;
+            wanted--;
+            tracer.inboundMessage(requests++);
+            service.onMessage(request);
+            if (expected.getType().clientSendsOneMessage() && !ended.get()) {
+                service.onHalfClose();
+            }
+        }
+    }
+
+    @Override
+    public void next() {
+        onLane(() -> {
+            ready = true;
+            service.onReady();
+        });
+    }
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+        // The services send none.
+    }
+
+    @Override
+    public void sendMessage(S message) {
+        ready = false;
+        if (!expected.getType().serverSendsOneMessage()) {
+            lane.execute(() -> tracer.outboundMessage(responses++));
+        }
+        caller.onResponse(new Sent(message));
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+        if (ended.compareAndSet(false, true)) {
+            end(status);
+        }
+    }
+
+    @Override
+    public void cancel() {
+        abort(Status.CANCELLED);
+    }
+
+    /** Ends the call against the will of its service. */
+    void abort(Status status) {
+        if (ended.compareAndSet(false, true)) {
+            cancelled = true;
+            end(status);
+        }
+    }
+
+    private void end(Status status) {
+        open.remove(this);
+        caller.onClose(status);
+        lane.execute(() -> {
+            if (status.isOk() && expected.getType().serverSendsOneMessage()) {
+                tracer.outboundMessage(0);
+            }
+            tracer.streamClosed(status);
+            try {
+                context.run(cancelled ? service::onCancel : service::onComplete);
+            } finally {
+                context.cancel(null);
+            }
+        });
+    }
+
+    private void onLane(Runnable event) {
+        lane.execute(() -> whileOpen(event));
+    }
+
+    /** An exception from the service ends only this call. */
+    private void whileOpen(Runnable event) {
+        if (ended.get()) {
+            return;
+        }
+        try {
+            context.run(event);
+        } catch (RuntimeException e) {
+            LOG.atError()
+                    .setMessage("call in the process failed")
+                    .addKeyValue("method", expected.getFullMethodName())
+                    .setCause(e)
+                    .log();
+            abort(Status.INTERNAL.withDescription(e.toString()).withCause(e));
+        }
+    }
+
+    @Override
+    public boolean isReady() {
+        return ready && !ended.get();
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return cancelled;
+    }
+
+    @Override
+    public MethodDescriptor<Q, S> getMethodDescriptor() {
+        return served.getMethodDescriptor();
+    }
+
+    @Override
+    public Attributes getAttributes() {
+        return attributes;
+    }
+
+    private final class Sent implements Response<R> {
+        private final S message;
+
+        Sent(S message) {
+            this.message = message;
+        }
+
+        @Override
+        public R read(long bytesMax) {
+            if (expected.getResponseMarshaller() instanceof MethodDescriptor.ReflectableMarshaller<R> known
+                    && known.getMessageClass().isInstance(message)) {
+                return known.getMessageClass().cast(message);
+            }
+            int length;
+            try (InputStream encoded = getMethodDescriptor().streamResponse(message)) {
+                length = encoded.available();
+                if (length <= bytesMax) {
+                    return expected.parseResponse(encoded);
+                }
+            } catch (IOException | RuntimeException e) {
+                throw Status.UNAVAILABLE
+                        .withDescription("cannot read the response: " + e.getMessage())
+                        .withCause(e)
+                        .asRuntimeException();
+            }
+            throw Status.RESOURCE_EXHAUSTED
+                    .withDescription("response larger than max (" + length + " vs. " + bytesMax + ")")
+                    .asRuntimeException();
+        }
+
+        @Override
+        public void discard() {
+            try {
+                getMethodDescriptor().streamResponse(message).close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+}
