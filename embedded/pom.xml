@@ -60,6 +60,7 @@
         <configuration>
           <doclint>all,-missing</doclint>
           <detectOfflineLinks>false</detectOfflineLinks>
+          <excludePackageNames>dev.cairn.localclient:dev.cairn.logging:dev.cairn.junit5.resolver</excludePackageNames>
           <legacyMode>true</legacyMode>
           <quiet>true</quiet>
         </configuration>

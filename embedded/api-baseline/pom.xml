@@ -71,10 +71,14 @@
           </newVersions>
           <parameter>
             <includes>
+              <include>dev.cairn.client</include>
               <include>dev.cairn.embedded</include>
               <include>dev.cairn.junit5</include>
               <include>dev.cairn.micrometer</include>
             </includes>
+            <excludes>
+              <exclude>dev.cairn.junit5.resolver</exclude>
+            </excludes>
             <onlyModified>true</onlyModified>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
             <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>

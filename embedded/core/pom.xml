@@ -37,6 +37,11 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-testing</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <scope>test</scope>
@@ -103,9 +108,14 @@
               </filters>
               <relocations>
                 <relocation>
+                  <pattern>org.slf4j.LoggerFactory</pattern>
+                  <shadedPattern>dev.cairn.shaded.logging.Loggers</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>dev.cairn.</pattern>
                   <shadedPattern>dev.cairn.shaded.</shadedPattern>
                   <excludes>
+                    <exclude>dev.cairn.client.**</exclude>
                     <exclude>dev.cairn.embedded.**</exclude>
                   </excludes>
                 </relocation>

@@ -1,12 +1,13 @@
 package dev.cairn.embedded;
 
+import dev.cairn.client.EtcdClient;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-public final class EmbeddedEtcd implements AutoCloseable {
-    private EmbeddedEtcd() {}
+public class EmbeddedEtcd implements AutoCloseable {
+    protected EmbeddedEtcd(Builder builder) {}
 
     public static EmbeddedEtcd start() { throw new Error(); }
     public static Builder builder() { throw new Error(); }
@@ -21,6 +22,11 @@ public final class EmbeddedEtcd implements AutoCloseable {
     public void partition(EtcdMember a, EtcdMember b) { throw new Error(); }
     public void isolate(EtcdMember member) { throw new Error(); }
     public Fault injectFault() { throw new Error(); }
+    public EtcdClient client() { throw new Error(); }
+    public void failNext(String method, CallError error) { throw new Error(); }
+    public void delayNext(String method, Duration delay) { throw new Error(); }
+    public void loseNextResponse(String method) { throw new Error(); }
+    public void dropWatches() { throw new Error(); }
     public void heal() { throw new Error(); }
     public long compact() { throw new Error(); }
     public void raiseNoSpace() { throw new Error(); }

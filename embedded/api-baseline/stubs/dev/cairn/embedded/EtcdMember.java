@@ -1,5 +1,6 @@
 package dev.cairn.embedded;
 
+import dev.cairn.client.EtcdClient;
 import java.net.URI;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -14,6 +15,9 @@ public final class EtcdMember {
     public String selfSignedCertificate() { throw new Error(); }
     public boolean isRunning() { throw new Error(); }
     public Optional<Throwable> failure() { throw new Error(); }
+    public boolean isLeader() { throw new Error(); }
+    public EtcdClient client() { throw new Error(); }
+    public void cutClients() { throw new Error(); }
     public void kill() { throw new Error(); }
     public void stop() { throw new Error(); }
     public void restart() { throw new Error(); }

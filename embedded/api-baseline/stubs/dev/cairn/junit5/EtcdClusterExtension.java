@@ -12,14 +12,17 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestInstancePreDestroyCallback;
 
 public final class EtcdClusterExtension
-        implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
+        implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver,
+                TestInstancePreDestroyCallback, ClusterSource {
     private EtcdClusterExtension() {}
 
     public static EtcdClusterExtension of(EmbeddedEtcd.Builder builder) { throw new Error(); }
     public static Builder builder() { throw new Error(); }
-    public EmbeddedEtcd cluster() { throw new Error(); }
+    public static EtcdCluster cluster(String name) { throw new Error(); }
+    public EtcdCluster cluster() { throw new Error(); }
     public String clusterName() { throw new Error(); }
     public List<URI> clientEndpoints() { throw new Error(); }
     public List<URI> peerEndpoints() { throw new Error(); }
@@ -28,6 +31,7 @@ public final class EtcdClusterExtension
     public void beforeEach(ExtensionContext context) { throw new Error(); }
     public void afterEach(ExtensionContext context) { throw new Error(); }
     public void afterAll(ExtensionContext context) { throw new Error(); }
+    public void preDestroyTestInstance(ExtensionContext context) { throw new Error(); }
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) { throw new Error(); }
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) { throw new Error(); }
 

@@ -16,4 +16,5 @@ import org.junit.jupiter.api.extension.ExtendWith;
 public @interface EtcdTest {
     int members() default 1;
     String[] options() default {};
+    long[] seed() default {};
 }

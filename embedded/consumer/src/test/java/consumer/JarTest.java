@@ -46,7 +46,7 @@ class JarTest {
                             .map(JarEntry::getName)
                             .filter(name -> !name.endsWith("/"))
                             .filter(name -> !name.matches(
-                                            "dev/cairn/(embedded|shaded)/.*|META-INF/([A-Z]|maven/|services/dev.cairn.shaded).*")
+                                            "dev/cairn/(client|embedded|shaded)/.*|META-INF/([A-Z]|maven/|services/dev.cairn.shaded).*")
                                     || name.contains("logback")))
                     .isEmpty();
         }
@@ -79,6 +79,25 @@ class JarTest {
         assertThat(output)
                 .contains("threads: []", "files: 0", "native: false")
                 .containsPattern("heap KiB: (-\\d+|\\d{1,3})\\R");
+    }
+
+    @Test
+    void shouldGetTheHeapBackAfterEachReset() throws Exception {
+        assertThat(java("-Xmx512m", "-cp", CLASS_PATH, "consumer.Probe", "resets")).containsPattern("heap MiB: [1-6]?\\d\\R");
+    }
+
+    @Test
+    void shouldWarnOnlyOfWhatMattersAndTellTheReason() throws Exception {
+        assertThat(java("-cp", CLASS_PATH, "consumer.Probe", "warnings").lines().filter(line -> line.startsWith("WARN")))
+                .isNotEmpty()
+                .allMatch(line -> line.contains("backup") && line.contains("does not exist"));
+    }
+
+    @Test
+    void shouldNameTheVersionOfSlf4jThatItNeeds() throws Exception {
+        Path old = Path.of(System.getProperty("basedir"), "target", "dependency", "slf4j-api.jar");
+        String path = String.join(File.pathSeparator, locationOf(EmbeddedEtcd.class), old.toString(), locationOf(Probe.class));
+        assertThat(java("-cp", path, "consumer.Probe", "refusal")).contains("slf4j-api 2.0 or later");
     }
 
     @Test

@@ -62,6 +62,19 @@ class JetcdTest {
     }
 
     @Test
+    void shouldResolveTheClusterAndStartItAgain() throws Exception {
+        CLUSTER.cluster().stop();
+        CLUSTER.cluster().start();
+        try (Client named = Client.builder()
+                .target("cluster://" + CLUSTER.cluster().clusterName())
+                .build()) {
+            assertThat(named.getClusterClient().listMember().get().getMembers())
+                    .flatExtracting(member -> member.getClientURIs())
+                    .containsExactlyInAnyOrderElementsOf(CLUSTER.cluster().clientEndpoints());
+        }
+    }
+
+    @Test
     void shouldListTheMembers() throws Exception {
         assertThat(client.getClusterClient().listMember().get().getMembers())
                 .flatExtracting(member -> member.getPeerURIs())

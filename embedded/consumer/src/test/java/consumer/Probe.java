@@ -1,5 +1,6 @@
 package consumer;
 
+import dev.cairn.embedded.EmbeddedEtcdException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cairn.embedded.EmbeddedEtcd;
@@ -22,11 +23,14 @@ public final class Probe {
 
     private Probe() {}
 
-    public static void main(String[] arguments) throws IOException {
+    public static void main(String[] arguments) throws Exception {
         switch (arguments[0]) {
             case "leaks" -> leaks();
             case "disk" -> disk(Path.of(arguments[1]));
             case "times" -> times(Integer.parseInt(arguments[1]));
+            case "resets" -> resets();
+            case "warnings" -> Warnings.print();
+            case "refusal" -> refusal();
             case "unclosed" -> System.out.println(EmbeddedEtcd.start());
             default -> throw new IllegalArgumentException(arguments[0]);
         }
@@ -92,6 +96,29 @@ public final class Probe {
             least = Math.min(least, runtime.totalMemory() - runtime.freeMemory());
         }
         return least;
+    }
+
+    /** Twenty tests of 14 MB each. */
+    private static void resets() {
+        byte[] value = new byte[1_400_000];
+        try (var etcd = EmbeddedEtcd.builder().members(3).start()) {
+            long before = usedBytes();
+            for (int put = 1; put <= 200; put++) {
+                etcd.client().put("key", value);
+                if (put % 10 == 0) {
+                    etcd.reset();
+                }
+            }
+            System.out.println("heap MiB: " + ((usedBytes() - before) >> 20));
+        }
+    }
+
+    private static void refusal() {
+        try {
+            EmbeddedEtcd.start().close();
+        } catch (EmbeddedEtcdException e) {
+            System.out.println(e.getMessage());
+        }
     }
 
     private static void disk(Path directory) throws IOException {

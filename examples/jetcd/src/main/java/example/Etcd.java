@@ -8,6 +8,7 @@ import io.etcd.jetcd.Watch;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.WatchOption;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 
 /** Small helpers that all examples use. */
 final class Etcd {
@@ -17,10 +18,13 @@ final class Etcd {
 
     /** Connects to the same servers as etcdctl. */
     static Client connect() {
+        String endpoints = System.getenv().getOrDefault("ETCDCTL_ENDPOINTS", "127.0.0.1:2379");
+        // Unlike etcdctl, jetcd needs a scheme.
         return Client.builder()
-                .endpoints(System.getenv()
-                        .getOrDefault("ETCDCTL_ENDPOINTS", "http://127.0.0.1:2379")
-                        .split(","))
+                .endpoints(Stream.of(endpoints.split(","))
+                        .map(String::strip)
+                        .map(endpoint -> endpoint.contains("://") ? endpoint : "http://" + endpoint)
+                        .toArray(String[]::new))
                 .build();
     }
 

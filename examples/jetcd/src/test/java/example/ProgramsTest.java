@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ProgramsTest {
     private static String output(EmbeddedEtcd etcd, String... command) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().put("ETCDCTL_ENDPOINTS", etcd.clientUri().toString());
+        builder.environment().put("ETCDCTL_ENDPOINTS", etcd.clientUri().getAuthority());
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isZero();

@@ -17,6 +17,7 @@ import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.server.EtcdServer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -29,6 +30,8 @@ import java.util.concurrent.CompletableFuture;
 final class Administration {
     private static final int REVOCATIONS_IN_FLIGHT_MAX = 1000;
     private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
+
+    private static final ByteString RESET_KEY = ByteString.copyFromUtf8("\0reset");
 
     /** A client or the server has done the same meanwhile. */
     private static final Set<EtcdError> ALREADY_DONE = Set.of(EtcdError.LEASE_NOT_FOUND, EtcdError.COMPACTED);
@@ -90,6 +93,11 @@ final class Administration {
         revoke(server.lessor().unsortedLeases());
         apply(request()
                 .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ALL_KEYS).setRangeEnd(ALL_KEYS)));
+        if (server.store().currentRevision() > Math.max(1, server.store().compactedRevision())) {
+            // A watch can begin at the compacted revision, so that must not be one with events of the test.
+            apply(request().setPut(PutRequest.newBuilder().setKey(RESET_KEY)));
+            apply(request().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(RESET_KEY)));
+        }
         compact();
     }
 

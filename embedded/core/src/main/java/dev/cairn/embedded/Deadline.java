@@ -16,11 +16,15 @@ import java.util.function.Consumer;
 /** The time limit of one operation, and ways to wait within it. Confined to the caller's thread. */
 final class Deadline {
     private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final Duration limit;
+    private final BooleanSupplier closing;
     private final long startNanos = System.nanoTime();
 
-    Deadline(Duration limit) {
+    /** @param closing ends the wait early */
+    Deadline(Duration limit, BooleanSupplier closing) {
+        this.closing = closing;
         this.limit = limit;
     }
 
@@ -33,9 +37,7 @@ final class Deadline {
 
     /** Waits a moment before the caller looks again. */
     void pause(String what) {
-        if (Thread.currentThread().isInterrupted() || leftNanos() <= 0) {
-            throw gaveUp(what);
-        }
+        check(what);
         LockSupport.parkNanos(POLL_NANOS);
     }
 
@@ -48,25 +50,34 @@ final class Deadline {
     }
 
     <T> T get(String what, CompletableFuture<T> future) {
-        try {
-            return future.get(leftNanos(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw gaveUp(what);
-        } catch (TimeoutException e) {
-            throw gaveUp(what);
-        } catch (ExecutionException e) {
-            throw new EmbeddedEtcdException("failed while waiting for " + what, e);
+        while (true) {
+            try {
+                return future.get(SLICE_NANOS, TimeUnit.NANOSECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                check(what);
+            } catch (TimeoutException e) {
+                check(what);
+            } catch (ExecutionException e) {
+                throw new EmbeddedEtcdException("failed while waiting for " + what, e);
+            }
         }
     }
 
-    private long leftNanos() {
-        return TimeUnit.NANOSECONDS.convert(limit) - (System.nanoTime() - startNanos);
+    boolean hasPassed() {
+        return System.nanoTime() - startNanos >= TimeUnit.NANOSECONDS.convert(limit);
     }
 
-    private EmbeddedEtcdException gaveUp(String what) {
-        String reason =
-                Thread.currentThread().isInterrupted() ? "interrupted" : "timed out after " + GoDuration.format(limit);
-        return new EmbeddedEtcdException(reason + " while waiting for " + what);
+    private void check(String what) {
+        if (closing.getAsBoolean()) {
+            throw new EmbeddedEtcdException("closed while waiting for " + what);
+        }
+        if (Thread.currentThread().isInterrupted()) {
+            throw new EmbeddedEtcdException("interrupted while waiting for " + what);
+        }
+        if (hasPassed()) {
+            throw new EmbeddedEtcdException(
+                    "timed out after " + GoDuration.format(limit) + " while waiting for " + what);
+        }
     }
 }

@@ -1,5 +1,10 @@
 package dev.cairn.embedded;
 
+import dev.cairn.client.EtcdClient;
+import dev.cairn.localclient.Connection;
+import dev.cairn.localclient.LocalClient;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptor;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +19,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An etcd cluster of one or more members in this JVM. Any etcd client can connect to it.
+ * An etcd cluster of one or more members in this JVM, for tests. Any etcd client can connect to it. For a member of an
+ * application, see {@link EtcdNode}.
  *
  * <pre>{@code
  * try (var etcd = EmbeddedEtcd.start();
@@ -27,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * throw {@link EmbeddedEtcdException} if that takes longer than the {@linkplain Builder#timeout timeout}, and
  * {@link IllegalStateException} after {@link #close}.
  */
-public final class EmbeddedEtcd implements AutoCloseable {
+public class EmbeddedEtcd implements AutoCloseable {
     private final LocalCluster cluster;
     private final EtcdClock clock;
     private final long seed;
@@ -35,7 +41,10 @@ public final class EmbeddedEtcd implements AutoCloseable {
     /** Guarded by the cluster's lock. */
     private SplittableRandom faults;
 
-    private EmbeddedEtcd(Settings settings) {
+    /** Starts a cluster, as {@link Builder#start} does. For the libraries that adapt it to test frameworks. */
+    protected EmbeddedEtcd(Builder builder) {
+        Platform.checkLogging();
+        Settings settings = builder.settings();
         cluster = LocalCluster.start(settings);
         clock = new EtcdClock(cluster);
         seed = settings.seed();
@@ -62,6 +71,11 @@ public final class EmbeddedEtcd implements AutoCloseable {
         return members().stream().map(EtcdMember::clientUri).toList();
     }
 
+    /** A client in this JVM. Each call goes to the first member that has a leader. */
+    public EtcdClient client() {
+        return new LocalClient(cluster.connection());
+    }
+
     /** All members, whether they run or not. */
     public List<EtcdMember> members() {
         return cluster.members();
@@ -75,15 +89,17 @@ public final class EmbeddedEtcd implements AutoCloseable {
     /**
      * Returns the leader, after an election if one is due.
      *
-     * @throws EmbeddedEtcdException if no majority of the members can reach each other
+     * @throws EmbeddedEtcdException if no majority of the members can reach each other, or if the leader is not one of the {@link #members}
      */
     public EtcdMember leader() {
-        return cluster.call(cluster::awaitLeader);
+        return cluster.call(cluster::awaitLocalLeader)
+                .orElseThrow(() -> new EmbeddedEtcdException(
+                        "the leader is not a member of this EmbeddedEtcd; see EtcdMember.isLeader()"));
     }
 
     /** The running members other than the {@link #leader}. */
     public List<EtcdMember> followers() {
-        EtcdMember leader = leader();
+        EtcdMember leader = cluster.call(cluster::awaitLocalLeader).orElse(null);
         return members().stream()
                 .filter(member -> member != leader && member.isRunning())
                 .toList();
@@ -133,7 +149,46 @@ public final class EmbeddedEtcd implements AutoCloseable {
         });
     }
 
-    /** Restores all links, resumes and restarts members, and waits until all of them are up to date. */
+    /**
+     * Refuses the next call of this method, from any client to any member. Each plan hits one call.
+     *
+     * @param method as in etcd's API, such as {@code Put}, {@code Range}, {@code Txn} or {@code LeaseGrant}
+     */
+    public void failNext(String method, CallError error) {
+        plan(method, false, new CallFaults.Refusal(error));
+    }
+
+    /** Holds the next request of this method back before it is served. Not for streams. */
+    public void delayNext(String method, Duration delay) {
+        plan(method, true, new CallFaults.Delay(delay));
+    }
+
+    /** Serves the next request of this method, but answers it with {@link CallError#TIMEOUT}. Not for streams. */
+    public void loseNextResponse(String method) {
+        plan(method, true, new CallFaults.LostResponse());
+    }
+
+    private void plan(String method, boolean unaryOnly, ServerInterceptor fault) {
+        cluster.run(() -> {
+            List<String> known = member(0).server().services().stream()
+                    .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
+                    .filter(each -> !unaryOnly || each.getType() == MethodDescriptor.MethodType.UNARY)
+                    .map(each -> String.valueOf(each.getBareMethodName()))
+                    .sorted()
+                    .toList();
+            if (!known.contains(method)) {
+                throw new IllegalArgumentException("expected one of " + known + ": " + method);
+            }
+            cluster.callFaults().plan(method, fault);
+        });
+    }
+
+    /** Ends all open watch streams with {@code UNAVAILABLE}, so that their clients have to resume. */
+    public void dropWatches() {
+        cluster.run(cluster.callFaults()::dropWatches);
+    }
+
+    /** Ends all faults, also the planned ones, and waits until all members run and are up to date. */
     public void heal() {
         cluster.run(() -> {
             cluster.heal();
@@ -158,8 +213,8 @@ public final class EmbeddedEtcd implements AutoCloseable {
 
     /**
      * Prepares the cluster for the next test: {@linkplain #heal heals} it, turns authentication off, and removes all
-     * keys, history, leases, users, roles, quotas and alarms. Addresses and connections stay valid. Revisions keep
-     * counting, because clients rely on that.
+     * keys, history, leases, users, roles, quotas and alarms. It ends the watches and locks of {@link #client}.
+     * Addresses and connections stay valid. Revisions keep counting, because clients rely on that.
      *
      * @throws EmbeddedEtcdException if the cluster has other members than those that were started here
      */
@@ -167,8 +222,10 @@ public final class EmbeddedEtcd implements AutoCloseable {
         cluster.run(() -> {
             cluster.checkMembership();
             cluster.heal();
+            cluster.connections().forEach(Connection::endAll);
             cluster.change(Administration::removeEverything);
             cluster.checkMembership();
+            members().forEach(member -> member.server().store().flusher().finishCompactions());
             faults = new SplittableRandom(seed);
         });
     }
@@ -191,7 +248,7 @@ public final class EmbeddedEtcd implements AutoCloseable {
         private int members = 1;
         private @Nullable Path dataDirectory;
         private @Nullable Long seed;
-        private Duration timeout = Duration.ofSeconds(30);
+        private @Nullable Duration timeout;
 
         private Builder() {}
 
@@ -221,7 +278,7 @@ public final class EmbeddedEtcd implements AutoCloseable {
          * @param name without dashes, such as {@code quota-backend-bytes}
          */
         public Builder option(String name, String value) {
-            options.put(checked(name), Objects.requireNonNull(value, "value"));
+            options.put(Flags.checkedName(name), Objects.requireNonNull(value, "value"));
             return this;
         }
 
@@ -229,7 +286,7 @@ public final class EmbeddedEtcd implements AutoCloseable {
         public Builder option(int member, String name, String value) {
             memberOptions
                     .computeIfAbsent(member, index -> new LinkedHashMap<>())
-                    .put(checked(name), Objects.requireNonNull(value, "value"));
+                    .put(Flags.checkedName(name), Objects.requireNonNull(value, "value"));
             return this;
         }
 
@@ -252,11 +309,16 @@ public final class EmbeddedEtcd implements AutoCloseable {
         }
 
         /**
-         * Starts the members and returns when all of them serve clients.
+         * Starts the members and returns when all of them serve clients. A member whose peers are elsewhere
+         * and have not come after 30 seconds goes on waiting in the background, unless a {@link #timeout} was set.
          *
          * @throws EmbeddedEtcdException if that fails; nothing keeps running then
          */
         public EmbeddedEtcd start() {
+            return new EmbeddedEtcd(this);
+        }
+
+        private Settings settings() {
             for (int index : memberOptions.keySet()) {
                 if (index < 0 || index >= members) {
                     throw new EmbeddedEtcdException(
@@ -270,18 +332,11 @@ public final class EmbeddedEtcd implements AutoCloseable {
                 own.putAll(memberOptions.getOrDefault(index, Map.of()));
                 merged.add(own);
             }
-            return new EmbeddedEtcd(new Settings(
+            return new Settings(
                     merged,
                     dataDirectory,
                     seed == null ? ThreadLocalRandom.current().nextLong() : seed,
-                    timeout));
-        }
-
-        private static String checked(String name) {
-            if (name.isEmpty() || name.startsWith("-") || name.contains("=")) {
-                throw new IllegalArgumentException("expected the name of a flag without dashes and value: " + name);
-            }
-            return name;
+                    timeout);
         }
     }
 }

@@ -35,7 +35,7 @@ public final class EtcdClock {
                 throw new IllegalArgumentException("the clock jumps only forward, and 100 years at most: " + duration);
             }
             Runnable jump = () -> cluster.clock().jump(duration.toNanos());
-            if (cluster.hasMajority()) {
+            if (cluster.hasMajority() && !cluster.isLedFromOutside()) {
                 cluster.change(leader -> leader.expireLeasesAfter(jump));
             } else {
                 jump.run();

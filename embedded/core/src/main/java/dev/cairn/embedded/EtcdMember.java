@@ -2,31 +2,31 @@ package dev.cairn.embedded;
 
 import dev.cairn.backup.recovery.DiskStorage;
 import dev.cairn.backup.recovery.Storage;
-import dev.cairn.config.Notice;
+import dev.cairn.client.EtcdClient;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.localclient.Connection;
+import dev.cairn.localclient.LocalClient;
 import dev.cairn.server.EtcdServer;
+import dev.cairn.transport.inprocess.InProcessPort;
 import dev.cairn.transport.tls.ClientTls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.spi.LoggingEventBuilder;
 
 /** A member of an {@link EmbeddedEtcd}. It keeps its addresses and its data through restarts. Thread-safe. */
 public final class EtcdMember {
-    private static final Logger LOG = LoggerFactory.getLogger(EtcdMember.class);
-
     private final LocalCluster cluster;
     private final int index;
     private final ServerConfig config;
     private final Storage storage;
     private final Random random;
+    private final Connection connection;
     private final ReservedPorts ports = new ReservedPorts();
     private final MemberMetrics metrics = new MemberMetrics();
 
@@ -43,16 +43,9 @@ public final class EtcdMember {
             ports.close();
             throw e;
         }
-        this.storage = settings.dataDirectory() == null ? new MemoryStorage() : new DiskStorage(config);
-        for (Notice notice : config.notices()) {
-            if (notice.severity() != Notice.Severity.INFO) {
-                LoggingEventBuilder line = LOG.atWarn();
-                for (Notice.Field field : notice.fields()) {
-                    line = line.addKeyValue(field.key(), field.value());
-                }
-                line.log(notice.message());
-            }
-        }
+        this.storage =
+                settings.dataDirectory() == null ? new MemoryStorage(config.heapBytes()) : new DiskStorage(config);
+        this.connection = new Connection(this::port, false, config.heapBytes());
     }
 
     /** The name in etcd's list of members. */
@@ -93,6 +86,16 @@ public final class EtcdMember {
         return run != null && latestRun().isRunning();
     }
 
+    /** Whether the member runs and takes itself for the leader. Does not block. */
+    public boolean isLeader() {
+        return latestRun().isLeader();
+    }
+
+    /** A client in this JVM that uses only this member. It waits through the member's restarts. */
+    public EtcdClient client() {
+        return new LocalClient(connection);
+    }
+
     /** Why the member has stopped by itself, for example after a failed write to its disk. */
     public Optional<Throwable> failure() {
         return latestRun().failure();
@@ -130,6 +133,14 @@ public final class EtcdMember {
         cluster.run(() -> latestRun().pause());
     }
 
+    /**
+     * Closes the connections of all clients and refuses new ones, until {@link EmbeddedEtcd#heal} or a restart. The
+     * member stays in its cluster, and leases expire.
+     */
+    public void cutClients() {
+        cluster.run(() -> latestRun().cutClients());
+    }
+
     /** Ends a {@link #pause}. The member may still take itself for the leader when this returns. */
     public void resume() {
         cluster.run(() -> latestRun().resume());
@@ -165,6 +176,14 @@ public final class EtcdMember {
         return Objects.requireNonNull(run);
     }
 
+    Connection connection() {
+        return connection;
+    }
+
+    Optional<InProcessPort> port() {
+        return Optional.ofNullable(run).flatMap(MemberRun::port);
+    }
+
     EtcdServer server() {
         return latestRun().server();
     }
@@ -183,7 +202,14 @@ public final class EtcdMember {
             latestRun().end(false);
         }
         ports.beforeListening();
-        run = new MemberRun(config, storage, cluster.routesOf(this), cluster.clock(), random, metrics);
+        var host = new MemberRun.Host(
+                storage,
+                cluster.routesOf(this),
+                cluster.clock()::skippedNanos,
+                random,
+                List.of(cluster.callFaults()),
+                () -> {});
+        run = new MemberRun(config, host, metrics::newRun);
     }
 
     void close(boolean gracefully) {

@@ -1,10 +1,12 @@
 package dev.cairn.embedded;
 
 import dev.cairn.config.EtcdUrl;
+import dev.cairn.localclient.Connection;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.peers.PeerRoutes;
+import dev.cairn.transport.inprocess.InProcessPort;
 import dev.cairn.virtual.VirtualClock;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -19,13 +21,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The members of one {@link EmbeddedEtcd} with their network and clock, and the waits for their agreement. Changes and
  * waits run inside {@link #run} or {@link #call}, which hold the cluster's lock.
  */
 final class LocalCluster {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalCluster.class);
+
     /** Long enough for an election that is under way, which another campaign would disturb. */
     private static final long CAMPAIGN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -37,12 +44,18 @@ final class LocalCluster {
     private final SplittableRandom random;
     private final int firstLeader;
     private final Object lock = new Object();
+    private final CallFaults callFaults = new CallFaults();
+    private final Connection connection;
     private boolean closed;
+
+    /** Set before the lock is taken for closing. It ends the wait of the lock's holder. */
+    private volatile boolean closing;
 
     private LocalCluster(Settings settings) {
         this.settings = settings;
         this.random = new SplittableRandom(settings.seed()).split();
         this.firstLeader = random.nextInt(settings.options().size());
+        this.connection = new Connection(this::port, settings.options().size() > 1, settings.heapBytes());
         Path directory = settings.dataDirectory();
         this.claim = directory == null ? null : new DirectoryClaim(directory);
     }
@@ -67,10 +80,71 @@ final class LocalCluster {
             member.start();
             checkStoredMembers(member);
         }
-        settle();
-        if (!settings.hasOutsidePeers()) {
+        if (settings.hasOutsidePeers()) {
+            awaitOutsidePeers(members.get(0));
+        } else {
+            settle();
             moveLeadership(members.get(firstLeader));
         }
+    }
+
+    /** The peers may be applications that start much later. That is an error only if the caller has set a timeout. */
+    private void awaitOutsidePeers(EtcdMember member) {
+        Deadline deadline = deadline();
+        try {
+            catchUp(member);
+        } catch (EmbeddedEtcdException e) {
+            if (settings.givenTimeout() != null || !deadline.hasPassed() || !member.isActive()) {
+                throw e;
+            }
+            LOG.warn("{} has no quorum yet, and serves clients once it has one", member);
+        }
+    }
+
+    /** The first member that can serve, or else one that may later. */
+    private Optional<InProcessPort> port() {
+        Optional<InProcessPort> any = Optional.empty();
+        for (EtcdMember member : members) {
+            Optional<InProcessPort> port = member.port();
+            if (port.isPresent()
+                    && member.isActive()
+                    && member.server().status().hasLeader()) {
+                return port;
+            }
+            any = any.or(() -> port);
+        }
+        return any;
+    }
+
+    Connection connection() {
+        return connection;
+    }
+
+    /** The connection to the cluster, and those to single members. */
+    List<Connection> connections() {
+        return Stream.concat(Stream.of(connection), members.stream().map(EtcdMember::connection))
+                .toList();
+    }
+
+    CallFaults callFaults() {
+        return callFaults;
+    }
+
+    /** Whether the member follows a leader that belongs to another JVM or to another {@link EmbeddedEtcd}. */
+    boolean isLedFromOutside() {
+        EtcdMember member = members.get(0);
+        long leader = member.server().status().leader();
+        return settings.hasOutsidePeers() && member.isRunning() && leader != 0 && leader != member.id();
+    }
+
+    /** As {@link #awaitLeader}; empty if the leader is outside. */
+    Optional<EtcdMember> awaitLocalLeader() {
+        if (!settings.hasOutsidePeers()) {
+            return Optional.of(awaitLeader());
+        }
+        EtcdMember member = members.get(0);
+        await(member, deadline(), () -> isLedFromOutside() || isFollowed(member));
+        return Optional.of(member).filter(EtcdMember::isLeader);
     }
 
     /** With the data of another cluster, the members would never agree. */
@@ -154,8 +228,10 @@ final class LocalCluster {
     /** Ends all faults, without waiting for the members to agree. */
     void heal() {
         network.heal();
+        callFaults.clear();
         for (EtcdMember member : members) {
             member.latestRun().resume();
+            member.latestRun().reconnectClients();
         }
         for (EtcdMember member : members) {
             if (!member.isRunning() && !member.isRemoved()) {
@@ -285,11 +361,13 @@ final class LocalCluster {
     }
 
     private Deadline deadline() {
-        return new Deadline(settings.timeout());
+        return new Deadline(settings.timeout(), () -> closing);
     }
 
     /** Closes every member even if another one fails to. Only peers outside this JVM need a handover. */
     void close() {
+        closing = true;
+        connections().forEach(Connection::close);
         synchronized (lock) {
             if (closed) {
                 return;

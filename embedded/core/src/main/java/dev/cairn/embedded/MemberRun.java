@@ -1,17 +1,24 @@
 package dev.cairn.embedded;
 
 import dev.cairn.backup.directory.DataDirectory;
+import dev.cairn.backup.recovery.DiskStorage;
 import dev.cairn.backup.recovery.Storage;
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.FileFailures;
+import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Member;
 import dev.cairn.peers.PeerRoutes;
 import dev.cairn.server.EtcdServer;
 import dev.cairn.server.ListeningMember;
 import dev.cairn.server.MemberHost;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.transport.inprocess.InProcessPort;
+import dev.cairn.transport.net.ClientPort;
 import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.tls.ClientTls;
-import dev.cairn.virtual.VirtualClock;
+import io.grpc.ServerInterceptor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -19,8 +26,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +50,7 @@ final class MemberRun {
 
     private final EventLoops loops = EventLoops.openPortable();
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    private final CountDownLatch ending = new CountDownLatch(1);
+    private final CompletableFuture<Void> ending = new CompletableFuture<>();
     private final ListeningMember member;
     private final CompletableFuture<Void> serving;
     private final Object lock = new Object();
@@ -47,13 +59,24 @@ final class MemberRun {
     private volatile CompletableFuture<Void> networkResumed = CompletableFuture.completedFuture(null);
     private CompletableFuture<Void> dutiesResumed = networkResumed;
 
-    MemberRun(
-            ServerConfig config,
+    /** Null while the clients are cut off, and after the end. Written under the lock. */
+    private volatile @Nullable InProcessPort port;
+
+    /** What differs between the members of tests and of applications; see {@link MemberHost}. */
+    record Host(
             Storage storage,
             PeerRoutes routes,
-            VirtualClock clock,
+            LongSupplier skippedNanos,
             Random random,
-            MemberMetrics metrics) {
+            List<ServerInterceptor> interceptors,
+            Runnable onLeader) {
+        static Host ofNode(ServerConfig config, Runnable onLeader) {
+            return new Host(new DiskStorage(config), PeerRoutes.DIRECT, () -> 0, new Random(), List.of(), onLeader);
+        }
+    }
+
+    /** @param metrics returns the metrics, given a test of whether this run goes on */
+    MemberRun(ServerConfig config, Host host, Function<BooleanSupplier, Metrics> metrics) {
         try {
             if (Files.isDirectory(config.memberDir())) {
                 // The server would wait for the lock without a limit.
@@ -63,16 +86,18 @@ final class MemberRun {
             ClientTls.prepareForJavaClients(config);
             member = ListeningMember.start(
                     config,
-                    metrics.newRun(this::isRunning),
+                    metrics.apply(this::isRunning),
                     new MemberHost(
                             loops,
-                            storage,
-                            routes,
-                            clock::skippedNanos,
-                            random::nextLong,
+                            host.storage(),
+                            host.routes(),
+                            host.skippedNanos(),
+                            host.random()::nextLong,
+                            host.interceptors(),
+                            host.onLeader(),
                             (thread, cause) -> failure.complete(cause)));
         } catch (IOException | StartException | InterruptedException | RuntimeException | LinkageError e) {
-            ending.countDown();
+            ending.complete(null);
             loops.close();
             awaitThreads();
             if (e instanceof InterruptedException) {
@@ -82,8 +107,11 @@ final class MemberRun {
                     e instanceof IOException || e instanceof StartException ? FileFailures.text(e) : e.toString();
             throw new EmbeddedEtcdException("cannot start " + config.name() + ": " + reason, e);
         }
+        openPort();
         member.servePeers();
-        serving = server().published().thenRun(member::serveClients);
+        serving = server().published()
+                .thenCompose(published -> adoptPeerUrls(config))
+                .thenRun(member::serveClients);
         server().removed().thenRun(() -> endAfter(REMOVED_GRACE));
         failure.thenAccept(cause -> {
             LOG.error("unrecoverable failure; stopping member {}", config.name(), cause);
@@ -91,12 +119,92 @@ final class MemberRun {
         });
     }
 
+    /**
+     * A member that was founded alone, without a peer URL, takes the one that it has now. Others could not join it
+     * otherwise. After a failure the member ends, and the future does not complete.
+     */
+    private CompletableFuture<Void> adoptPeerUrls(ServerConfig config) {
+        List<String> given = EtcdUrl.texts(config.initialAdvertisePeerUrls());
+        List<Member> members = server().cluster().view().members();
+        if (members.size() != 1
+                || given.stream().anyMatch(Flags::isNominal)
+                || !members.get(0).peerUrls().stream().allMatch(Flags::isNominal)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> adopted = new CompletableFuture<>();
+        server().reconfiguration()
+                .update(members.get(0).id(), given, Completion.of(view -> adopted.complete(null), error -> {
+                    if (isRunning()) {
+                        failure.complete(new EmbeddedEtcdException("cannot change the peer URL: " + error.message()));
+                    }
+                }));
+        return adopted;
+    }
+
+    private void openPort() {
+        ClientPort.Content content = member.content();
+        port = new InProcessPort(
+                content.services(), content.tracer(), loops.group().next(), this::isPaused);
+    }
+
+    private void closePort() {
+        InProcessPort open = port;
+        port = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    /** The port for clients in this JVM, while the member serves them. */
+    Optional<InProcessPort> port() {
+        return isServing() && isRunning() ? Optional.ofNullable(port) : Optional.empty();
+    }
+
+    void cutClients() {
+        synchronized (lock) {
+            if (port != null) {
+                closePort();
+                member.cutClients();
+            }
+        }
+    }
+
+    /** The member must not be paused. */
+    void reconnectClients() {
+        synchronized (lock) {
+            if (port == null && isRunning()) {
+                try {
+                    member.bindClients();
+                } catch (IOException e) {
+                    throw new EmbeddedEtcdException("cannot open the client port again: " + e.getMessage(), e);
+                }
+                openPort();
+                serving.thenRun(member::serveClients);
+            }
+        }
+    }
+
+    CompletableFuture<Void> serving() {
+        return serving;
+    }
+
+    /** Completes when the run begins to end. */
+    CompletableFuture<Void> ending() {
+        return ending;
+    }
+
+    boolean isLeader() {
+        return isRunning()
+                && isServing()
+                && server().status().leader() == server().cluster().identity().memberId();
+    }
+
     EtcdServer server() {
         return member.server();
     }
 
     boolean isRunning() {
-        return ending.getCount() > 0;
+        return !ending.isDone();
     }
 
     boolean isPaused() {
@@ -162,7 +270,7 @@ final class MemberRun {
             if (!isRunning()) {
                 return;
             }
-            ending.countDown();
+            ending.complete(null);
             try {
                 if (gracefully) {
                     resume();
@@ -171,11 +279,13 @@ final class MemberRun {
                     // Nothing is committed or applied while the connections are cut.
                     pauseDuties();
                     networkResumed.complete(null);
+                    closePort();
                     member.disconnect();
                     resume();
                     server().close();
                 }
             } finally {
+                closePort();
                 loops.close();
             }
         }
@@ -185,11 +295,16 @@ final class MemberRun {
     private void endAfter(Duration delay) {
         Runnable end = () -> {
             try {
-                ending.await(delay.toNanos(), TimeUnit.NANOSECONDS);
-            } catch (InterruptedException e) {
-                // The member ends without the delay.
+                ending.get(delay.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (InterruptedException | ExecutionException | TimeoutException e) {
+                // Nobody else has ended the member.
             }
-            shutDown(false);
+            try {
+                shutDown(false);
+            } catch (RuntimeException e) {
+                // The last flush may meet the same failure again. The files are closed nevertheless.
+                LOG.warn("failed to close member cleanly", e);
+            }
         };
         loops.threads().newThread("etcd-stop", end).start();
     }

@@ -26,10 +26,17 @@ final class MemoryStorage implements Storage {
     /** By the identity of the file. A store is garbage after its file is deleted. */
     private final Map<Object, MemoryBackend.Disk> stores = Collections.synchronizedMap(new WeakHashMap<>());
 
+    private final long heapBytes;
+
+    MemoryStorage(long heapBytes) {
+        this.heapBytes = heapBytes;
+    }
+
     @Override
     public StoreOptions store(Path directory) {
         return StoreOptions.of(tables -> contentOf(directory.resolve(DATA_FILE)).open(tables))
-                .withoutCompression();
+                .withoutCompression()
+                .withHeapBytes(heapBytes);
     }
 
     @Override

@@ -1,20 +1,15 @@
 package dev.cairn.embedded;
 
-import dev.cairn.config.CommandLine;
-import dev.cairn.config.GoSyntax;
-import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.virtual.MemoryDisk;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -25,43 +20,28 @@ import org.jspecify.annotations.Nullable;
  * @param options by member; each has a name
  * @param dataDirectory null to keep the data in memory
  */
-record Settings(List<Map<String, String>> options, @Nullable Path dataDirectory, long seed, Duration timeout) {
-    private static final String LOGGING = "members log through the application's SLF4J";
-    private static final Map<String, String> REFUSED = Map.of(
-            "data-dir",
-            "use dataDirectory()",
-            "config-file",
-            "set each option with option()",
-            "auto-repair",
-            "only a member in its own process repairs itself",
-            "logger",
-            LOGGING,
-            "log-level",
-            LOGGING,
-            "log-format",
-            LOGGING,
-            "log-outputs",
-            LOGGING,
-            "enable-log-rotation",
-            LOGGING,
-            "log-rotation-config-json",
-            LOGGING);
-
-    /** With one of these, a member belongs to a cluster outside this JVM. */
-    private static final Set<String> CLUSTERING = Set.of(
-            "listen-peer-urls",
-            "initial-advertise-peer-urls",
-            "initial-cluster",
-            "discovery",
-            "discovery-srv",
-            "discovery-endpoints");
+record Settings(
+        List<Map<String, String>> options,
+        @Nullable Path dataDirectory,
+        long seed,
+        @Nullable Duration givenTimeout) {
+    private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(30);
 
     /** Stores in memory take at most {@code 1 / HEAP_SHARE} of the heap together. Logs and indexes come on top. */
     private static final int HEAP_SHARE = 10;
 
+    Duration timeout() {
+        return givenTimeout == null ? TIMEOUT_DEFAULT : givenTimeout;
+    }
+
+    /** The memory budget of each member. Together they have half of the heap. */
+    long heapBytes() {
+        return Runtime.getRuntime().maxMemory() / 2 / options.size();
+    }
+
     /** Whether the options name the peers. Otherwise they are the members in this JVM. */
     boolean hasOutsidePeers() {
-        return options.stream().anyMatch(given -> !Collections.disjoint(given.keySet(), CLUSTERING));
+        return options.stream().anyMatch(given -> !Collections.disjoint(given.keySet(), Flags.CLUSTERING));
     }
 
     /** The configuration of a member. Each port is taken only if no option replaces it. */
@@ -69,10 +49,10 @@ record Settings(List<Map<String, String>> options, @Nullable Path dataDirectory,
         Map<String, String> flags = new LinkedHashMap<>(options.get(member));
         check(flags);
         String clients = flags.computeIfAbsent(
-                "listen-client-urls", name -> scheme(member, "") + "127.0.0.1:" + freePort.getAsInt());
+                "listen-client-urls", name -> Flags.scheme(flags, "") + "127.0.0.1:" + freePort.getAsInt());
         flags.putIfAbsent("advertise-client-urls", clients);
         if (!hasOutsidePeers()) {
-            flags.put("listen-peer-urls", scheme(member, "peer-") + "127.0.0.1:" + freePort.getAsInt());
+            flags.put("listen-peer-urls", Flags.scheme(flags, "peer-") + "127.0.0.1:" + freePort.getAsInt());
             flags.put("initial-advertise-peer-urls", peerUrl(member));
             StringJoiner founders = new StringJoiner(",");
             for (int each = 0; each < options.size(); each++) {
@@ -88,22 +68,21 @@ record Settings(List<Map<String, String>> options, @Nullable Path dataDirectory,
             flags.putIfAbsent("quota-backend-bytes", Long.toString(Math.min(share, BackendQuota.DEFAULT_BYTES)));
             // The log is on the heap too, and only a snapshot shortens it.
             flags.putIfAbsent("snapshot-count", "100");
+            flags.putIfAbsent("max-wals", "1");
         } else {
             flags.put("data-dir", dataDirectory.resolve(name(member)).toString());
         }
-        ServerConfig config = parse(flags);
-        if (config.advertiseClientUrls().stream().anyMatch(url -> !url.unixSocket() && url.port() == 0)) {
-            throw new EmbeddedEtcdException("client URL with port 0; leave listen-client-urls out to get a free port");
-        }
+        ServerConfig config = Flags.parse(flags, heapBytes());
         return dataDirectory == null ? config.withDataIn(new MemoryDisk().fileSystem()) : config;
     }
 
     private void check(Map<String, String> given) {
+        Flags.checkAllowed(given);
+        if (given.containsKey("auto-repair")) {
+            throw new EmbeddedEtcdException("option auto-repair cannot be used: only an EtcdNode repairs itself");
+        }
         for (String name : given.keySet()) {
-            if (REFUSED.containsKey(name)) {
-                throw new EmbeddedEtcdException("option " + name + " cannot be used: " + REFUSED.get(name));
-            }
-            if (CLUSTERING.contains(name) && options.size() > 1) {
+            if (Flags.CLUSTERING.contains(name) && options.size() > 1) {
                 throw new EmbeddedEtcdException(
                         "option " + name + " needs members(1): several members form their own cluster");
             }
@@ -123,36 +102,8 @@ record Settings(List<Map<String, String>> options, @Nullable Path dataDirectory,
         return Objects.requireNonNull(options.get(member).get("name"));
     }
 
-    /**
-     * Only {@link LocalNetwork} resolves this URL. It names no real port, because the ID of a member derives from it
-     * and data directories store it.
-     */
+    /** Only {@link LocalNetwork} resolves this URL. */
     private String peerUrl(int member) {
-        String host = name(member).matches("[a-z][a-z0-9-]*[a-z0-9]") ? name(member) : "member." + member;
-        return scheme(member, "peer-") + host + ".invalid:2380";
-    }
-
-    private String scheme(int member, String prefix) {
-        Map<String, String> given = options.get(member);
-        boolean automatic = GoSyntax.isTrue(given.getOrDefault(prefix + "auto-tls", ""));
-        return automatic || !given.getOrDefault(prefix + "cert-file", "").isEmpty() ? "https://" : "http://";
-    }
-
-    /** The application's {@code ETCD_*} variables are not read: they are meant for its clients. */
-    private static ServerConfig parse(Map<String, String> flags) {
-        List<String> arguments = new ArrayList<>();
-        flags.forEach((name, value) -> arguments.add("--" + name + "=" + value));
-        Outcome outcome = CommandLine.read(arguments, Map.of());
-        if (outcome instanceof Outcome.Exit exit) {
-            String reason = exit.notices().stream()
-                    .flatMap(notice -> notice.fields().stream())
-                    .filter(field -> field.key().equals("error"))
-                    .map(field -> field.value().toString())
-                    .findFirst()
-                    .or(() -> exit.stderr().lines().findFirst())
-                    .orElse("they do not start a server");
-            throw new EmbeddedEtcdException("invalid options: " + reason);
-        }
-        return ((Outcome.Start) outcome).config();
+        return Flags.nominalPeerUrl(options.get(member), member);
     }
 }

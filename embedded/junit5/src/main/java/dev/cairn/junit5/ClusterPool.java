@@ -3,13 +3,14 @@ package dev.cairn.junit5;
 import dev.cairn.embedded.EmbeddedEtcd;
 import dev.cairn.embedded.EmbeddedEtcdException;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The clusters of one test run that no test uses at the moment. Thread-safe. */
-final class ClusterPool implements AutoCloseable {
+final class ClusterPool implements ClosedWithContext {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterPool.class);
 
     /** Beyond this, the cluster that has been idle for longest is closed. */
@@ -19,7 +20,7 @@ final class ClusterPool implements AutoCloseable {
     private final Deque<Loan> idle = new ArrayDeque<>();
 
     /** The use of a cluster by one test or class. */
-    final class Loan implements AutoCloseable {
+    final class Loan implements ClosedWithContext {
         private final EtcdTest settings;
         private final EmbeddedEtcd etcd;
 
@@ -59,10 +60,13 @@ final class ClusterPool implements AutoCloseable {
                 }
             }
         }
+        if (settings.seed().length > 1) {
+            throw new IllegalArgumentException("@EtcdTest takes one seed: " + Arrays.toString(settings.seed()));
+        }
+        EmbeddedEtcd.Builder builder = EmbeddedEtcd.builder().members(settings.members());
+        Arrays.stream(settings.seed()).forEach(builder::seed);
         return new Loan(
-                settings,
-                Flags.addTo(EmbeddedEtcd.builder().members(settings.members()), List.of(settings.options()))
-                        .start());
+                settings, Flags.addTo(builder, List.of(settings.options())).start());
     }
 
     @Override

@@ -1,15 +1,16 @@
 package dev.cairn.junit5;
 
 import dev.cairn.embedded.EmbeddedEtcd;
-import dev.cairn.embedded.EtcdMember;
 import java.net.URI;
 import java.net.URL;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestInstancePreDestroyCallback;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,9 +29,16 @@ import org.slf4j.LoggerFactory;
  * jetcd-test, so a test moves from containers by changing an import. Thread-safe.
  */
 public final class EtcdClusterExtension
-        implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
+        implements BeforeAllCallback,
+                BeforeEachCallback,
+                AfterEachCallback,
+                AfterAllCallback,
+                ParameterResolver,
+                TestInstancePreDestroyCallback,
+                ClusterSource {
     private static final Logger LOG = LoggerFactory.getLogger(EtcdClusterExtension.class);
     private static final String DEFAULT_NAME = "etcd-cluster";
+    private static final AtomicInteger UNNAMED = new AtomicInteger();
 
     private final EmbeddedEtcd.Builder settings;
     private final String name;
@@ -37,16 +46,21 @@ public final class EtcdClusterExtension
 
     // Guarded by the lock.
     private final Set<String> users = new HashSet<>();
-    private @Nullable EmbeddedEtcd etcd;
+    private @Nullable EtcdCluster etcd;
 
-    private EtcdClusterExtension(EmbeddedEtcd.Builder settings, String name) {
+    private EtcdClusterExtension(EmbeddedEtcd.Builder settings, @Nullable String name) {
         this.settings = settings;
-        this.name = name;
+        this.name = name == null ? uniqueName() : name;
+    }
+
+    private static String uniqueName() {
+        int number = UNNAMED.incrementAndGet();
+        return number == 1 ? DEFAULT_NAME : DEFAULT_NAME + "-" + number;
     }
 
     /** Returns an extension that starts its cluster with this builder. */
     public static EtcdClusterExtension of(EmbeddedEtcd.Builder settings) {
-        return new EtcdClusterExtension(settings, DEFAULT_NAME);
+        return new EtcdClusterExtension(settings, null);
     }
 
     /** Returns a builder for one member. */
@@ -55,13 +69,19 @@ public final class EtcdClusterExtension
     }
 
     /** The cluster. It starts now if it does not run yet, so that initializers of fields can use it. */
-    public EmbeddedEtcd cluster() {
+    @Override
+    public EtcdCluster cluster() {
         synchronized (lock) {
             if (etcd == null) {
-                etcd = settings.start();
+                etcd = new EtcdCluster(settings, name);
             }
             return etcd;
         }
+    }
+
+    /** The running cluster of this name; null if there is none. */
+    public static @Nullable EtcdCluster cluster(String clusterName) {
+        return EtcdCluster.named(clusterName).orElse(null);
     }
 
     /** See {@link Builder#withClusterName}. */
@@ -74,21 +94,19 @@ public final class EtcdClusterExtension
         return cluster().clientUris();
     }
 
-    /** See {@link EtcdMember#peerUri}. */
+    /** See {@link EtcdCluster#peerEndpoints}. */
     public List<URI> peerEndpoints() {
-        return cluster().members().stream().map(EtcdMember::peerUri).toList();
+        return cluster().peerEndpoints();
     }
 
     /** Kills all members, and starts them again after the delay, with their data and on their ports. */
     public void restart(long delay, TimeUnit unit) {
-        cluster().members().forEach(EtcdMember::kill);
         try {
-            unit.sleep(delay);
+            cluster().restart(delay, unit);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted during a restart", e);
         }
-        cluster().heal();
     }
 
     @Override
@@ -111,9 +129,17 @@ public final class EtcdClusterExtension
         leave(context);
     }
 
+    /** A disabled test has no other callback, but its fields and its constructor may have started the cluster. */
+    @Override
+    public void preDestroyTestInstance(ExtensionContext context) {
+        if (context.getTestMethod().isPresent()) {
+            leave(context);
+        }
+    }
+
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        return EtcdParameters.supports(parameter.getParameter());
+        return EtcdParameters.supports(parameter, context);
     }
 
     @Override
@@ -140,7 +166,7 @@ public final class EtcdClusterExtension
 
     /** The settings of jetcd-test. Not thread-safe. */
     public static final class Builder {
-        private String name = DEFAULT_NAME;
+        private @Nullable String name;
         private String prefix = "";
         private int nodes = 1;
         private boolean ssl;
@@ -148,7 +174,7 @@ public final class EtcdClusterExtension
 
         private Builder() {}
 
-        /** Sets {@code --initial-cluster-token}. */
+        /** Sets the name in {@code cluster://NAME}, which is unique by default, and {@code --initial-cluster-token}. */
         public Builder withClusterName(String clusterName) {
             name = clusterName;
             return this;
@@ -200,7 +226,9 @@ public final class EtcdClusterExtension
 
         /** Returns the extension. It starts nothing yet. */
         public EtcdClusterExtension build() {
-            EmbeddedEtcd.Builder etcd = EmbeddedEtcd.builder().members(nodes).option("initial-cluster-token", name);
+            EmbeddedEtcd.Builder etcd = EmbeddedEtcd.builder()
+                    .members(nodes)
+                    .option("initial-cluster-token", Objects.requireNonNullElse(name, DEFAULT_NAME));
             for (int index = 0; index < nodes; index++) {
                 String member = prefix + "etcd" + index;
                 etcd.option(index, "name", member);

@@ -30,4 +30,10 @@ public @interface EtcdTest {
 
     /** Flags of etcd, each as {@code name=value}. */
     String[] options() default {};
+
+    /**
+     * One seed, to repeat the faults of a failed test, which reports its own as {@code etcd.seed}. The default is
+     * random. See {@link dev.cairn.embedded.EmbeddedEtcd.Builder#seed}.
+     */
+    long[] seed() default {};
 }

@@ -20,7 +20,7 @@ final class EtcdTestExtension implements ParameterResolver, AfterEachCallback, A
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        return EtcdParameters.supports(parameter.getParameter());
+        return EtcdParameters.supports(parameter, context);
     }
 
     @Override
@@ -30,6 +30,7 @@ final class EtcdTestExtension implements ParameterResolver, AfterEachCallback, A
         ClusterPool.Loan loan = context.getStore(NAMESPACE).get(settings, ClusterPool.Loan.class);
         if (loan == null) {
             loan = pool(context).borrow(settings);
+            // The store closes the loan of a disabled test, for which no callback runs.
             context.getStore(NAMESPACE).put(settings, loan);
         }
         return EtcdParameters.resolve(parameter.getParameter(), loan.etcd());

@@ -1,6 +1,7 @@
 package dev.cairn.junit5;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.embedded.EmbeddedEtcd;
 import dev.cairn.embedded.EtcdMember;
@@ -11,11 +12,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -72,6 +76,81 @@ class ExtensionsTest {
     @Test
     void shouldFollowTheLifetimeOfTheField() {
         assertThat(clustersOf(Fields.class, false)).isEqualTo(3);
+    }
+
+    @Test
+    void shouldCloseTheClustersOfDisabledTests() {
+        assertThat(clustersOf(Skipped.class, false)).isEqualTo(2);
+    }
+
+    @Test
+    void shouldLeaveItsArgumentsToAParameterizedTestAndTakeASeed() {
+        assertThat(clustersOf(WithArguments.class, false)).isEqualTo(1);
+    }
+
+    @Test
+    void shouldStopAndStartAsJetcdTestDoes() {
+        assertThat(clustersOf(Restarting.class, false)).isEqualTo(2);
+    }
+
+    @Test
+    void shouldKeepTheSignatureThatCompiledProgramsCall() {
+        assertThat(EtcdClusterExtension.class.getMethods())
+                .anyMatch(method -> method.getName().equals("cluster") && method.getReturnType() == EmbeddedEtcd.class);
+    }
+
+    @EtcdTest
+    static class Skipped {
+        private final EmbeddedEtcd borrowed;
+
+        @RegisterExtension
+        final EtcdClusterExtension own = EtcdClusterExtension.builder().build();
+
+        Skipped(EmbeddedEtcd borrowed) {
+            this.borrowed = borrowed;
+            SEEN.addAll(List.of(borrowed, own.cluster()));
+        }
+
+        @Test
+        @Disabled("the subject of the test")
+        void neverRuns() {
+            borrowed.close();
+        }
+    }
+
+    @EtcdTest(seed = 42)
+    static class WithArguments {
+        @ParameterizedTest
+        @CsvSource("http://first.invalid, http://second.invalid")
+        void getsBoth(URI first, URI second, URI endpoint, EmbeddedEtcd etcd) {
+            SEEN.add(etcd);
+            assertThat(List.of(first.getHost(), second.getHost())).containsExactly("first.invalid", "second.invalid");
+            assertThat(endpoint).isEqualTo(etcd.clientUri());
+            assertThat(etcd.seed()).isEqualTo(42);
+        }
+    }
+
+    static class Restarting {
+        @RegisterExtension
+        final EtcdClusterExtension one = EtcdClusterExtension.builder().build();
+
+        @RegisterExtension
+        final EtcdClusterExtension other = EtcdClusterExtension.builder().build();
+
+        @Test
+        void restarts() {
+            SEEN.addAll(List.of(one.cluster(), other.cluster()));
+            assertThat(EtcdClusterExtension.cluster(one.clusterName())).isSameAs(one.cluster());
+            assertThat(EtcdClusterExtension.cluster(other.clusterName())).isSameAs(other.cluster());
+            one.cluster().client().put("key", "kept");
+            one.cluster().stop();
+            assertThat(EtcdCluster.start()).isSameAs(one.cluster());
+            assertThat(one.cluster().client().get("key")).isPresent();
+
+            one.cluster().stop();
+            other.cluster().stop();
+            assertThatThrownBy(EtcdCluster::start).hasMessageContaining("call heal()");
+        }
     }
 
     @EtcdTest(members = 3)

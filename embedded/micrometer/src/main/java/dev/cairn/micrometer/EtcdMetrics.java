@@ -2,6 +2,7 @@ package dev.cairn.micrometer;
 
 import dev.cairn.embedded.EmbeddedEtcd;
 import dev.cairn.embedded.EtcdMember;
+import dev.cairn.embedded.EtcdNode;
 import dev.cairn.embedded.Metric;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
@@ -31,7 +32,15 @@ public final class EtcdMetrics implements MeterBinder, AutoCloseable {
     private static final Map<String, TimeUnit> TIME_UNITS =
             Map.of(".seconds", TimeUnit.SECONDS, ".milliseconds", TimeUnit.MILLISECONDS);
 
-    private final List<EtcdMember> members;
+    /** A member or a node. */
+    private record Source(
+            String name, Consumer<Consumer<Metric>> addListener, Consumer<Consumer<Metric>> removeListener) {
+        static Source of(EtcdMember member) {
+            return new Source(member.name(), member::addMetricListener, member::removeMetricListener);
+        }
+    }
+
+    private final List<Source> members;
     private final Tags tags;
 
     /** The steps of {@link #close}. A listener is removed before its meters. */
@@ -43,27 +52,33 @@ public final class EtcdMetrics implements MeterBinder, AutoCloseable {
      * @param tags keys and values for every meter, which tell several clusters in one registry apart
      */
     public EtcdMetrics(EmbeddedEtcd etcd, String... tags) {
-        this.members = etcd.members();
+        this.members = etcd.members().stream().map(Source::of).toList();
         this.tags = Tags.of(tags);
     }
 
     /** For one member, with keys and values for every meter. */
     public EtcdMetrics(EtcdMember member, String... tags) {
-        this.members = List.of(member);
+        this.members = List.of(Source.of(member));
+        this.tags = Tags.of(tags);
+    }
+
+    /** For the member of an application, with keys and values for every meter. */
+    public EtcdMetrics(EtcdNode node, String... tags) {
+        this.members = List.of(new Source(node.name(), node::addMetricListener, node::removeMetricListener));
         this.tags = Tags.of(tags);
     }
 
     /** Registers the existing series now, and others when they come into use. */
     @Override
     public void bindTo(MeterRegistry registry) {
-        for (EtcdMember member : members) {
+        for (Source member : members) {
             Consumer<Metric> listener = metric -> {
                 for (Meter meter : register(registry, metric, tagsOf(member, metric))) {
                     unbinding.addLast(() -> registry.remove(meter));
                 }
             };
-            unbinding.addFirst(() -> member.removeMetricListener(listener));
-            member.addMetricListener(listener);
+            unbinding.addFirst(() -> member.removeListener().accept(listener));
+            member.addListener().accept(listener);
         }
     }
 
@@ -75,7 +90,7 @@ public final class EtcdMetrics implements MeterBinder, AutoCloseable {
         }
     }
 
-    private Tags tagsOf(EtcdMember member, Metric metric) {
+    private Tags tagsOf(Source member, Metric metric) {
         return tags.and("member", member.name())
                 .and(metric.labels().entrySet().stream()
                         .map(label -> Tag.of(dotted(label.getKey()), label.getValue()))

@@ -1,0 +1,33 @@
+package dev.cairn.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+public interface EtcdClient {
+    default Optional<KeyValue> get(String key) { throw new Error(); }
+    Page get(Query query);
+    Stream<KeyValue> scan(Query query);
+    default long put(String key, String value) { throw new Error(); }
+    default long put(String key, byte[] value) { throw new Error(); }
+    default long put(String key, String value, Lease lease) { throw new Error(); }
+    long put(Op.Put put);
+    default boolean delete(String key) { throw new Error(); }
+    long delete(KeyRange keys);
+    TxnResult commit(Txn txn);
+    void compact(long revision);
+    Watch<List<Event>> watch(KeyRange keys, WatchOption... options);
+    Watch<List<Event>> watch(KeyRange keys, long afterRevision, WatchOption... options);
+    Watch<Page> observe(Query query);
+    Lease lease();
+    Lock lock(String name) throws InterruptedException;
+    Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
+    Leadership campaign(String election, String value) throws InterruptedException;
+    Optional<String> leader(String election);
+    Watch<Optional<String>> observeLeader(String election);
+    AsyncEtcdClient async();
+    EtcdClient as(String user, String password);
+    EtcdClient withTimeout(Duration timeout);
+    EtcdClient withSessionTtl(Duration ttl);
+}

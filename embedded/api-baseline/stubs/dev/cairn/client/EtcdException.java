@@ -1,0 +1,7 @@
+package dev.cairn.client;
+
+public final class EtcdException extends RuntimeException {
+    public enum Reason { UNAVAILABLE, OUTCOME_UNKNOWN, COMPACTED, LEASE_LOST, NO_SPACE, TOO_LARGE, DENIED, REFUSED, CLOSED }
+    public EtcdException(Reason reason, String message) { throw new Error(); }
+    public Reason reason() { throw new Error(); }
+}

@@ -1,0 +1,5 @@
+package dev.cairn.client;
+
+public interface Leadership extends Lock {
+    void proclaim(String value);
+}

@@ -1,0 +1,3 @@
+package dev.cairn.client;
+
+public enum WatchOption { PREVIOUS_VALUES }

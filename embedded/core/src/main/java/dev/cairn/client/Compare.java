@@ -1,0 +1,54 @@
+package dev.cairn.client;
+
+/** A condition of a {@link Txn}. Immutable. */
+public sealed interface Compare {
+    /** The key exists. */
+    static Compare exists(String key) {
+        return new OfField(key, Field.VERSION, Relation.GREATER, 0);
+    }
+
+    /** The key does not exist. */
+    static Compare absent(String key) {
+        return new OfField(key, Field.VERSION, Relation.EQUAL, 0);
+    }
+
+    /** Nobody has written or deleted the key since this version. */
+    static Compare unchanged(KeyValue read) {
+        return new OfField(read.key(), Field.MOD_REVISION, Relation.EQUAL, read.modRevision());
+    }
+
+    /** The key exists and has this value. */
+    static Compare hasValue(String key, String value) {
+        return new OfValue(key, Relation.EQUAL, value);
+    }
+
+    /** The numbers of a {@link KeyValue}. All are 0 for a key that does not exist. */
+    enum Field {
+        /** See {@link KeyValue#version}. */
+        VERSION,
+        /** See {@link KeyValue#createRevision}. */
+        CREATE_REVISION,
+        /** See {@link KeyValue#modRevision}. */
+        MOD_REVISION,
+        /** See {@link KeyValue#lease}. */
+        LEASE
+    }
+
+    /** How what is stored, on the left, relates to what is given. */
+    enum Relation {
+        /** {@code ==} */
+        EQUAL,
+        /** {@code !=} */
+        NOT_EQUAL,
+        /** {@code <} */
+        LESS,
+        /** {@code >} */
+        GREATER
+    }
+
+    /** Compares a number of the key. */
+    record OfField(String key, Field field, Relation relation, long number) implements Compare {}
+
+    /** Compares the value in the order of bytes. False if the key does not exist. */
+    record OfValue(String key, Relation relation, String value) implements Compare {}
+}

@@ -1,0 +1,112 @@
+package dev.cairn.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Keys, watches, leases, locks and elections of a member in this JVM. Calls pass the same services as those from the
+ * network, so permissions, quotas and the audit apply. Thread-safe. The client ends with its member.
+ *
+ * <p>Methods throw {@link EtcdException}. Within the {@linkplain #withTimeout timeout}, they repeat what is safe to
+ * repeat: reads, and writes that were refused, for example during an election. An interrupt ends a call as the timeout
+ * does, and stays pending.
+ *
+ * <p>Listeners and the stages of futures run on a pool of the client, never on the member's threads. They may block
+ * and may use the client.
+ */
+public interface EtcdClient {
+    /** Reads the latest value. */
+    default Optional<KeyValue> get(String key) {
+        return get(Query.key(key)).first();
+    }
+
+    /** Reads one page. */
+    Page get(Query query);
+
+    /** Reads all pages at the revision of the first, each when the stream reaches it. */
+    Stream<KeyValue> scan(Query query);
+
+    /** Returns the revision of the write. */
+    default long put(String key, String value) {
+        return put(Op.put(key, value));
+    }
+
+    /** Returns the revision of the write. */
+    default long put(String key, byte[] value) {
+        return put(Op.put(key, value));
+    }
+
+    /** Writes a key that is deleted when the lease ends. Returns the revision of the write. */
+    default long put(String key, String value, Lease lease) {
+        return put(Op.put(key, value).with(lease));
+    }
+
+    /** Returns the revision of the write. */
+    long put(Op.Put put);
+
+    /** Returns whether the key existed. */
+    default boolean delete(String key) {
+        return delete(KeyRange.key(key)) > 0;
+    }
+
+    /** Returns the number of deleted keys. */
+    long delete(KeyRange keys);
+
+    /** Runs a transaction. */
+    TxnResult commit(Txn txn);
+
+    /** Discards the history before this revision. */
+    void compact(long revision);
+
+    /** Reports all changes after this call. Each item has the events of one revision. */
+    Watch<List<Event>> watch(KeyRange keys, WatchOption... options);
+
+    /** Reports all changes after a revision, such as {@link Page#revision}. Does not block. */
+    Watch<List<Event>> watch(KeyRange keys, long afterRevision, WatchOption... options);
+
+    /**
+     * Reports the result of the query now, and again after its keys have changed. Changes that come faster than they
+     * are taken are reported together, and a compaction does no harm. Each item is a new read, so this suits small
+     * ranges. Does not block.
+     */
+    Watch<Page> observe(Query query);
+
+    /** Grants a lease with the {@linkplain #withSessionTtl session's TTL}, and renews it until it is closed. */
+    Lease lease();
+
+    /**
+     * Waits for the lock without a time limit, also through outages. Callers get it in the order of their arrival,
+     * together with those of {@code etcdctl lock}. It is not reentrant. As in etcd, all keys under {@code name/} belong
+     * to the lock, so one name must not be a folder of another.
+     */
+    Lock lock(String name) throws InterruptedException;
+
+    /** Like {@link #lock}, but gives up if others still hold the lock after this time. Zero tries once. */
+    Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
+
+    /** Waits until this candidate leads, as {@link #lock} waits. Others see the value, as with {@code etcdctl elect}. */
+    Leadership campaign(String election, String value) throws InterruptedException;
+
+    /** The value of the election's leader. */
+    Optional<String> leader(String election);
+
+    /** Reports the value of the election's leader now, and whenever it differs. Does not block. */
+    Watch<Optional<String>> observeLeader(String election);
+
+    /** The same client with methods that do not block. */
+    AsyncEtcdClient async();
+
+    /** Returns a client that logs in as this user whenever that is needed. Keep it: each login checks the password. */
+    EtcdClient as(String user, String password);
+
+    /** Returns a client whose calls give up after this time. The default is 10 seconds. */
+    EtcdClient withTimeout(Duration timeout);
+
+    /**
+     * Returns a client whose leases, locks and elections outlast their holder's process by this time, in whole seconds.
+     * They are lost in an outage of the cluster that takes nearly as long. The default is 10 seconds.
+     */
+    EtcdClient withSessionTtl(Duration ttl);
+}

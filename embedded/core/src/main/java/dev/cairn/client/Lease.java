@@ -1,0 +1,22 @@
+package dev.cairn.client;
+
+import java.util.concurrent.CompletableFuture;
+
+/** A lease that the client renews. Its keys are deleted when it is closed or lost. Thread-safe. */
+public interface Lease extends AutoCloseable {
+    /** The ID, which {@code etcdctl} shows in hexadecimal. */
+    long id();
+
+    /**
+     * Whether the lease lives, judged by the clock and the last renewal. Unless somebody revokes the lease, this turns
+     * false before the cluster lets it expire. It stays false.
+     */
+    boolean isAlive();
+
+    /** Completes when the lease is lost. It is cancelled by {@link #close}. */
+    CompletableFuture<Void> lost();
+
+    /** Revokes the lease, and waits for that within the timeout. If that fails, the lease expires. Idempotent. */
+    @Override
+    void close();
+}

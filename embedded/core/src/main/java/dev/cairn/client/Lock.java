@@ -1,0 +1,32 @@
+package dev.cairn.client;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A lock that was acquired. Thread-safe; any thread may close it.
+ *
+ * <p>A holder can lose the lock at any time, for example during a long pause of its JVM, and a check is outdated as
+ * soon as it returns. So guard writes to etcd with {@link #held}, and writes elsewhere with the {@link #fencingToken}.
+ */
+public interface Lock extends AutoCloseable {
+    /** The key that stands for this holder. */
+    String key();
+
+    /** A number that is greater for each later holder of the lock. A resource refuses tokens below the highest seen. */
+    long fencingToken();
+
+    /** A condition that holds exactly as long as this holder has the lock. */
+    default Compare held() {
+        return new Compare.OfField(key(), Compare.Field.CREATE_REVISION, Compare.Relation.EQUAL, fencingToken());
+    }
+
+    /** False once the lock's lease is {@linkplain Lease#isAlive not alive} or its key is seen to be deleted. */
+    boolean isHeld();
+
+    /** Completes when the lock is lost. It is cancelled by {@link #close}. */
+    CompletableFuture<Void> lost();
+
+    /** Releases the lock, and waits for that within the timeout. If that fails, the lock expires. Idempotent. */
+    @Override
+    void close();
+}

@@ -1,0 +1,73 @@
+package dev.cairn.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.Objects;
+
+/** An operation of a {@link Txn}. Immutable. */
+public sealed interface Op {
+    /** Writes a key. */
+    static Put put(String key, String value) {
+        return new Put(key, value.getBytes(UTF_8), 0);
+    }
+
+    /** Writes a key. */
+    static Put put(String key, byte[] value) {
+        return new Put(key, value.clone(), 0);
+    }
+
+    /** Deletes a key. */
+    static Delete delete(String key) {
+        return new Delete(KeyRange.key(key));
+    }
+
+    /** Deletes keys. */
+    static Delete delete(KeyRange keys) {
+        return new Delete(keys);
+    }
+
+    /** Reads a page, including what earlier operations have written. */
+    static Get get(Query query) {
+        return new Get(query);
+    }
+
+    /** See {@link Op#put(String, String)}. */
+    final class Put implements Op {
+        private final String key;
+        private final byte[] value;
+        private final long lease;
+
+        private Put(String key, byte[] value, long lease) {
+            this.key = Objects.requireNonNull(key, "key");
+            this.value = value;
+            this.lease = lease;
+        }
+
+        /** The same write for a key that is deleted when the lease ends. */
+        public Put with(Lease owner) {
+            return new Put(key, value, owner.id());
+        }
+
+        /** The key. */
+        public String key() {
+            return key;
+        }
+
+        /** The value, read-only. */
+        public ByteBuffer value() {
+            return ByteBuffer.wrap(value).asReadOnlyBuffer();
+        }
+
+        /** The ID of the lease; 0 for none. */
+        public long lease() {
+            return lease;
+        }
+    }
+
+    /** See {@link Op#delete(KeyRange)}. */
+    record Delete(KeyRange keys) implements Op {}
+
+    /** See {@link Op#get}. */
+    record Get(Query query) implements Op {}
+}

@@ -1,0 +1,10 @@
+/**
+ * A client for a member in the same JVM. Start with {@link dev.cairn.client.EtcdClient}.
+ *
+ * <p>The public types of this package are part of Cairn's Java API. Programs may call the interfaces; later releases
+ * may add methods to them. Keys are text in UTF-8, and values are text or bytes.
+ */
+@NullMarked
+package dev.cairn.client;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,97 @@
+package dev.cairn.embedded;
+
+import dev.cairn.backup.DatabaseFile;
+import dev.cairn.backup.WorkProgress;
+import dev.cairn.backup.directory.RestoredCluster;
+import dev.cairn.backup.directory.RestoredDirectory;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.InitialCluster;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.dns.SystemNames;
+import dev.cairn.files.FileFailures;
+import dev.cairn.member.api.StartException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The configuration that follows from the builder of an {@link EtcdNode}. Stateless. */
+final class NodeSettings {
+    /** A member without a client URL would count as one that has never started, and so could found its cluster again. */
+    private static final String NO_CLIENT_PORT = "http://no-client-port.invalid:2379";
+
+    /** Far more revisions than a cluster writes between a snapshot and its restore. etcd recommends this value. */
+    private static final long REVISION_BUMP = 1_000_000_000;
+
+    private NodeSettings() {}
+
+    static ServerConfig config(Map<String, String> given, Path dataDirectory, long heapBytes) {
+        Flags.checkAllowed(given);
+        Map<String, String> flags = new LinkedHashMap<>(given);
+        flags.put("data-dir", dataDirectory.toString());
+        if (!flags.containsKey("auto-compaction-mode")) {
+            // Otherwise the history of locks alone would fill the store.
+            flags.putIfAbsent("auto-compaction-retention", "1h");
+        }
+        boolean hasPeers = !Collections.disjoint(flags.keySet(), Flags.CLUSTERING);
+        if (!hasPeers) {
+            flags.put("initial-advertise-peer-urls", Flags.nominalPeerUrl(flags, 0));
+        } else if (flags.containsKey("initial-cluster")) {
+            flags.computeIfAbsent("initial-advertise-peer-urls", name -> ownPeerUrls(given));
+        }
+        if (hasPeers && flags.containsKey("initial-advertise-peer-urls")) {
+            flags.putIfAbsent("listen-peer-urls", listenUrls(flags.get("initial-advertise-peer-urls")));
+        }
+        boolean hasClients = flags.containsKey("advertise-client-urls") || flags.containsKey("listen-client-urls");
+        flags.putIfAbsent("advertise-client-urls", flags.getOrDefault("listen-client-urls", NO_CLIENT_PORT));
+        flags.putIfAbsent("listen-client-urls", listenUrls(flags.get("advertise-client-urls")));
+        ServerConfig config = Flags.parse(flags, heapBytes);
+        config = hasClients ? config : config.withoutClientPort();
+        return hasPeers ? config : config.withoutPeerPort();
+    }
+
+    private static String ownPeerUrls(Map<String, String> flags) {
+        try {
+            Map<String, List<EtcdUrl>> members = InitialCluster.parse(flags.getOrDefault("initial-cluster", ""));
+            List<EtcdUrl> own = members.get(flags.get("name"));
+            if (own == null) {
+                throw new EmbeddedEtcdException(
+                        "the name " + flags.get("name") + " is not among those of the cluster: " + members.keySet());
+            }
+            return String.join(",", EtcdUrl.texts(own));
+        } catch (ConfigException e) {
+            throw new EmbeddedEtcdException("invalid cluster: " + e.getMessage(), e);
+        }
+    }
+
+    /** A host name may resolve to an address that this machine does not have, so it listens on all addresses then. */
+    private static String listenUrls(String advertised) {
+        return Stream.of(advertised.split(",", -1))
+                .map(url -> url.replaceFirst("^(https?://)(?![0-9.]+:|\\[|localhost:)[^:/]+:", "$10.0.0.0:"))
+                .distinct()
+                .collect(Collectors.joining(","));
+    }
+
+    /** Creates the data directory of a member of a new cluster. */
+    static void restore(ServerConfig config, Path snapshot) throws InterruptedException {
+        Optional<Path> walDirectory = Optional.of(config.walDir()).filter(path -> !path.startsWith(config.memberDir()));
+        try (DatabaseFile content = DatabaseFile.open(snapshot, false, WorkProgress.UNSEEN)) {
+            RestoredCluster cluster = RestoredCluster.of(
+                    config.name(),
+                    config.initialCluster(),
+                    config.initialClusterToken(),
+                    String.join(",", EtcdUrl.texts(config.initialAdvertisePeerUrls())),
+                    new SystemNames());
+            RestoredDirectory.at(config.dataDir(), walDirectory)
+                    .write(content, cluster, REVISION_BUMP, WorkProgress.UNSEEN);
+        } catch (IOException | ConfigException | StartException e) {
+            throw new EmbeddedEtcdException("cannot restore " + snapshot + ": " + FileFailures.text(e), e);
+        }
+    }
+}

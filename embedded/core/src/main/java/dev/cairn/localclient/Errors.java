@@ -1,0 +1,131 @@
+package dev.cairn.localclient;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.rpc.AuditInterceptor;
+import dev.cairn.transport.inprocess.ClientStream;
+import io.grpc.Status;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/** What the status of a call means for a client. Stateless. */
+final class Errors {
+    /** The member has not acted on the request, and may accept it later. */
+    private static final Set<String> PASSING_REFUSALS = Set.of(
+            ClientStream.NOT_SERVING,
+            AuditInterceptor.BLOCKED,
+            EtcdError.NO_LEADER.message(),
+            EtcdError.TOO_MANY_REQUESTS.message(),
+            EtcdError.NOT_SUPPORTED_FOR_LEARNER.message(),
+            EtcdError.LEARNER_NOT_READY.message(),
+            EtcdError.UNHEALTHY.message());
+
+    private static final Set<String> OUTDATED_LOGIN = Set.of(
+            EtcdError.INVALID_AUTH_TOKEN.message(),
+            EtcdError.AUTH_OLD_REVISION.message(),
+            EtcdError.USER_EMPTY.message());
+
+    private static final Set<String> FAILED_LOGIN =
+            Set.of(EtcdError.AUTH_FAILED.message(), EtcdError.NO_PASSWORD_USER.message());
+
+    /** Separates code and message where a status was converted to text. */
+    private static final String TEXT_OF_STATUS = " desc = ";
+
+    private Errors() {}
+
+    static String textOf(Status status) {
+        return Objects.requireNonNullElse(
+                status.getDescription(), status.getCode().name());
+    }
+
+    /** The status for which a watch was refused or cancelled. Its reason gives that as text. */
+    static Status ofWatch(WatchResponse cancelled) {
+        if (cancelled.getCompactRevision() != 0) {
+            return EtcdError.COMPACTED.status();
+        }
+        String reason = cancelled.getCancelReason();
+        int begin = reason.indexOf(TEXT_OF_STATUS);
+        String text = begin < 0 ? reason : reason.substring(begin + TEXT_OF_STATUS.length());
+        return text.equals(EtcdError.PERMISSION_DENIED.message())
+                ? EtcdError.PERMISSION_DENIED.status()
+                : Status.INVALID_ARGUMENT.withDescription(text);
+    }
+
+    static boolean needsLogin(Status status) {
+        return OUTDATED_LOGIN.contains(textOf(status));
+    }
+
+    /** {@code UNAVAILABLE} only if the request has had no effect. */
+    static Reason reasonOf(Status status) {
+        String text = textOf(status);
+        if (PASSING_REFUSALS.contains(text)) {
+            return Reason.UNAVAILABLE;
+        }
+        if (OUTDATED_LOGIN.contains(text) || FAILED_LOGIN.contains(text)) {
+            return Reason.DENIED;
+        }
+        if (text.equals(EtcdError.COMPACTED.message()) || isCompaction(status.getCause())) {
+            return Reason.COMPACTED;
+        }
+        if (text.equals(EtcdError.LEASE_NOT_FOUND.message())) {
+            return Reason.LEASE_LOST;
+        }
+        if (text.equals(EtcdError.REQUEST_TOO_LARGE.message())
+                || text.equals(EtcdError.TOO_MANY_OPERATIONS.message())) {
+            return Reason.TOO_LARGE;
+        }
+        return switch (status.getCode()) {
+            case PERMISSION_DENIED -> Reason.DENIED;
+            case RESOURCE_EXHAUSTED -> isAboutResponse(status) ? Reason.TOO_LARGE : Reason.NO_SPACE;
+            case INVALID_ARGUMENT, FAILED_PRECONDITION, NOT_FOUND, OUT_OF_RANGE, UNIMPLEMENTED, DATA_LOSS ->
+                Reason.REFUSED;
+            default ->
+                text.equals(EtcdError.MEMBER_NOT_ENOUGH_STARTED.message()) ? Reason.REFUSED : Reason.OUTCOME_UNKNOWN;
+        };
+    }
+
+    /** The outcome of a read does not matter. */
+    static Reason reasonOfRead(Status status) {
+        Reason reason = reasonOf(status);
+        return reason == Reason.OUTCOME_UNKNOWN ? Reason.UNAVAILABLE : reason;
+    }
+
+    /** Whether the request was served, and only its response could not be delivered. */
+    static boolean isAboutResponse(Status status) {
+        String text = textOf(status);
+        return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
+                && (text.equals(EtcdError.RESPONSE_TOO_LARGE.message()) || !text.startsWith("etcdserver: "));
+    }
+
+    private static boolean isCompaction(@Nullable Throwable failure) {
+        return failure != null && (failure instanceof KvException || isCompaction(failure.getCause()));
+    }
+
+    /** Returns the failure of a future with the stack of the current thread. */
+    static EtcdException rethrown(ExecutionException failure) {
+        EtcdException original = of(failure);
+        EtcdException here = new EtcdException(original.reason(), String.valueOf(original.getMessage()));
+        here.initCause(original.getCause());
+        return here;
+    }
+
+    /** Unwraps the failure of a future. */
+    static EtcdException of(Throwable failure) {
+        Throwable cause = failure.getCause();
+        if (failure instanceof EtcdException known) {
+            return known;
+        }
+        if (cause != null && (failure instanceof CompletionException || failure instanceof ExecutionException)) {
+            return of(cause);
+        }
+        EtcdException unexpected = new EtcdException(Reason.OUTCOME_UNKNOWN, failure.toString());
+        unexpected.initCause(failure);
+        return unexpected;
+    }
+}

@@ -1,0 +1,81 @@
+package dev.cairn.localclient;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.Leadership;
+import dev.cairn.client.Op;
+import dev.cairn.client.Query;
+import dev.cairn.client.Txn;
+import java.util.concurrent.CompletableFuture;
+
+/** The key of a contender and its lease. The application gets it once it is the oldest. Thread-safe. */
+final class HeldLock implements Leadership {
+    private final Caller caller;
+    private final RenewedLease lease;
+    private final String key;
+    private final long createRevision;
+
+    HeldLock(Caller caller, RenewedLease lease, String key, long createRevision) {
+        this.caller = caller;
+        this.lease = lease;
+        this.key = key;
+        this.createRevision = createRevision;
+    }
+
+    /** Gives the lease up when somebody deletes the key, or when that can no longer be seen. Client thread. */
+    void watchKey() {
+        Observation<Boolean> exists = new Observation<>(
+                caller,
+                Query.key(key).keysOnly(),
+                page -> page.first()
+                        .filter(found -> found.createRevision() == createRevision)
+                        .isPresent());
+        exists.next()
+                .thenCompose(atFirst -> atFirst ? exists.next() : CompletableFuture.completedFuture(false))
+                .whenComplete((gone, failure) -> lease.lose());
+        lease.over().thenRun(exists::close);
+    }
+
+    void release() {
+        lease.release();
+    }
+
+    @Override
+    public String key() {
+        return key;
+    }
+
+    @Override
+    public long fencingToken() {
+        return createRevision;
+    }
+
+    @Override
+    public boolean isHeld() {
+        return lease.isAlive();
+    }
+
+    @Override
+    public CompletableFuture<Void> lost() {
+        return lease.lost();
+    }
+
+    @Override
+    public void proclaim(String value) {
+        if (!caller.txn(Txn.when(held()).then(Op.put(key, value).with(lease)))
+                .await()
+                .getSucceeded()) {
+            lease.lose();
+            throw new EtcdException(EtcdException.Reason.LEASE_LOST, key + " no longer leads");
+        }
+    }
+
+    @Override
+    public void close() {
+        lease.close();
+    }
+
+    @Override
+    public String toString() {
+        return key + " with token " + createRevision;
+    }
+}

@@ -1,0 +1,183 @@
+package dev.cairn.embedded;
+
+import static dev.cairn.embedded.ClientAssertions.assertFails;
+import static dev.cairn.embedded.ClientAssertions.awaitCount;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.client.EtcdClient;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.Leadership;
+import dev.cairn.client.Lease;
+import dev.cairn.client.Lock;
+import dev.cairn.client.Op;
+import dev.cairn.client.Query;
+import dev.cairn.client.Txn;
+import dev.cairn.client.Watch;
+import dev.cairn.proto.v3lockpb.LockGrpc;
+import dev.cairn.proto.v3lockpb.LockRequest;
+import dev.cairn.proto.v3lockpb.LockResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Leases, locks and elections of the client in the process. */
+@Timeout(60)
+class LocksTest {
+    private static final Duration SHORTEST_TTL = Duration.ofSeconds(2);
+
+    private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
+    private final EtcdClient client = etcd.client();
+
+    @AfterEach
+    void close() {
+        etcd.close();
+    }
+
+    @Test
+    void shouldRenewALeaseAndGiveItUpBeforeTheClusterDoes() throws Exception {
+        try (Lease renewed = client.withSessionTtl(SHORTEST_TTL).lease();
+                TestClient other = new TestClient(etcd.member(0))) {
+            client.put("/renewed", "", renewed);
+            other.putWithLease("/later", SHORTEST_TTL.toSeconds());
+            awaitCount(client, "/later", 0);
+            assertThat(renewed.isAlive()).isTrue();
+            assertThat(client.get("/renewed")).isPresent();
+
+            etcd.member(0).cutClients();
+            renewed.lost().get();
+            assertThat(renewed.isAlive()).isFalse();
+            etcd.heal();
+            awaitCount(client, "/renewed", 0);
+        }
+    }
+
+    @Test
+    void shouldPassTheLockOnInOrderWithGrowingTokens() throws Exception {
+        Lock first = client.lock("/lock");
+        assertThat(client.tryLock("/lock", Duration.ZERO)).isEmpty();
+        awaitCount(client, "/lock/", 1);
+        List<CompletableFuture<Lock>> queue = new ArrayList<>();
+        for (int count = 2; count <= 4; count++) {
+            queue.add(client.async().lock("/lock"));
+            awaitCount(client, "/lock/", count);
+        }
+        queue.get(1).cancel(false);
+        awaitCount(client, "/lock/", 3);
+        etcd.member(0).restart();
+        assertThat(first.isHeld()).isTrue();
+        assertThat(queue.get(0)).isNotDone();
+
+        first.close();
+        assertThat(first.isHeld()).isFalse();
+        assertThatThrownBy(first.lost()::get).isInstanceOf(CancellationException.class);
+        Lock second = queue.get(0).get();
+        assertThat(queue.get(2)).isNotDone();
+        second.close();
+        assertThat(List.of(
+                        first.fencingToken(),
+                        second.fencingToken(),
+                        queue.get(2).get().fencingToken()))
+                .isSorted()
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void shouldShareTheQueueWithTheLockService() throws Exception {
+        try (TestClient other = new TestClient(etcd.member(0))) {
+            Lock own = client.lock("/lock");
+            Future<LockResponse> theirs = LockGrpc.newFutureStub(other.channel())
+                    .lock(LockRequest.newBuilder()
+                            .setName(ByteString.copyFromUtf8("/lock"))
+                            .build());
+            awaitCount(client, "/lock/", 2);
+            assertThat(theirs).isNotDone();
+            own.close();
+            String key = theirs.get().getKey().toStringUtf8();
+            assertThat(client.tryLock("/lock", Duration.ofMillis(50))).isEmpty();
+            client.delete(key);
+            assertThat(client.tryLock("/lock", Duration.ofSeconds(30))).isPresent();
+        }
+    }
+
+    @Test
+    void shouldTellAHolderOfItsLossAndFenceItsWrites() throws Exception {
+        Lock deleted = client.lock("/lock");
+        client.delete(deleted.key());
+        deleted.lost().get();
+        assertThat(deleted.isHeld()).isFalse();
+
+        Lock expired = client.lock("/lock");
+        CompletableFuture<Lock> waiting = client.async().lock("/lock");
+        awaitCount(client, "/lock/", 2);
+        etcd.clock().advance(Duration.ofMinutes(1));
+        assertThat(client.commit(Txn.when(expired.held()).then(Op.put("k", "late")))
+                        .succeeded())
+                .isFalse();
+        expired.lost().get();
+        assertThat(client.commit(Txn.when(waiting.get().held())).succeeded())
+                .as("queued again")
+                .isTrue();
+    }
+
+    @Test
+    void shouldTakeOnePlaceAlthoughResponsesAreLost() throws Exception {
+        etcd.loseNextResponse("LeaseGrant");
+        etcd.loseNextResponse("Txn");
+        etcd.loseNextResponse("LeaseRevoke");
+        try (Lock lock = client.lock("/lock")) {
+            assertThat(client.get(Query.prefix("/lock/")).toMap()).containsOnlyKeys(lock.key());
+        }
+        assertThat(client.get(Query.prefix("/lock/")).count()).isZero();
+    }
+
+    @Test
+    void shouldLeaveTheQueueWhenInterruptedAndFailWhenClosed() throws Exception {
+        Lock held = client.lock("/lock");
+        FutureTask<Lock> interrupted = new FutureTask<>(() -> client.lock("/lock"));
+        Thread thread = new Thread(interrupted);
+        thread.start();
+        awaitCount(client, "/lock/", 2);
+        thread.interrupt();
+        assertThatThrownBy(interrupted::get).hasCauseInstanceOf(InterruptedException.class);
+        awaitCount(client, "/lock/", 1);
+
+        etcd.member(0).kill();
+        assertFails(
+                Reason.UNAVAILABLE,
+                () -> client.withTimeout(Duration.ofMillis(50)).tryLock("/lock", Duration.ZERO));
+        CompletableFuture<Lock> waiting = client.async().lock("/lock");
+        etcd.close();
+        assertThatThrownBy(waiting::get).hasMessageContaining("closed");
+        held.lost().get();
+    }
+
+    @Test
+    void shouldElectAndReportLeaders() throws Exception {
+        try (Watch<Optional<String>> leaders = client.observeLeader("/election")) {
+            assertThat(leaders.take()).isEmpty();
+            Leadership first = client.campaign("/election", "a");
+            assertThat(leaders.take()).contains("a");
+            CompletableFuture<Leadership> second = client.async().campaign("/election", "b");
+            awaitCount(client, "/election/", 2);
+            first.proclaim("a, ready");
+            assertThat(leaders.take()).contains("a, ready");
+            assertThat(first.isHeld()).isTrue();
+
+            first.close();
+            assertThat(leaders.take()).contains("b");
+            assertThat(second.get().isHeld()).isTrue();
+            assertFails(Reason.LEASE_LOST, () -> first.proclaim("late"));
+            assertThat(client.leader("/election")).contains("b");
+        }
+    }
+}

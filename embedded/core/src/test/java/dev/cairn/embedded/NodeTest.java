@@ -1,0 +1,276 @@
+package dev.cairn.embedded;
+
+import static dev.cairn.embedded.ClientAssertions.assertFails;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.Lock;
+import dev.cairn.client.Query;
+import dev.cairn.files.Directories;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members of applications, on disk and on loopback ports. */
+@Timeout(120)
+class NodeTest {
+    private final ReservedPorts ports = new ReservedPorts();
+    private final Map<String, URI> peers = new TreeMap<>();
+    private final List<AutoCloseable> started = new ArrayList<>();
+    private final Path directory;
+
+    NodeTest(@TempDir Path directory) {
+        this.directory = directory;
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : started) {
+            each.close();
+        }
+        ports.close();
+    }
+
+    private URI peer(String name) {
+        return peers.computeIfAbsent(name, unknown -> URI.create("http://127.0.0.1:" + ports.reserve()));
+    }
+
+    private EtcdNode.Builder node(String name) {
+        return EtcdNode.builder()
+                .name(name)
+                .dataDirectory(directory.resolve(name))
+                .option("heartbeat-interval", "50")
+                .option("election-timeout", "500")
+                // It makes changes wait until the members have been connected for five seconds.
+                .option("strict-reconfig-check", "false");
+    }
+
+    private EtcdNode start(EtcdNode.Builder builder) {
+        ports.beforeListening();
+        EtcdNode node = builder.start();
+        started.add(node);
+        return node;
+    }
+
+    private List<EtcdNode> startThree(UnaryOperator<EtcdNode.Builder> settings) {
+        Stream.of("a", "b", "c").forEach(this::peer);
+        List<EtcdNode> nodes = peers.keySet().stream()
+                .map(name -> start(settings.apply(node(name).cluster(peers))))
+                .toList();
+        nodes.forEach(node -> node.ready().join());
+        return nodes;
+    }
+
+    @Test
+    void shouldStartBeforeItsPeersAndServeOnceTheyCome() throws Exception {
+        Stream.of("a", "b", "c").forEach(this::peer);
+        EtcdNode first = start(node("a").cluster(peers));
+        assertThat(first.ready()).isNotDone();
+        assertThat(first.isLeader()).isFalse();
+        assertThat(first.leader()).isEmpty();
+        assertFails(
+                EtcdException.Reason.UNAVAILABLE,
+                () -> first.client().withTimeout(Duration.ofMillis(50)).put("k", "v"));
+        CompletableFuture<Lock> early = first.client().async().lock("/lock");
+
+        EtcdNode second = start(node("b").cluster(peers));
+        assertThat(early.get().isHeld()).isTrue();
+        first.ready().get();
+        second.ready().get();
+        assertThat(second.members())
+                .extracting(ClusterMember::peerUris)
+                .flatMap(uris -> uris)
+                .containsExactlyInAnyOrderElementsOf(peers.values());
+        assertThat(second.members()).flatMap(ClusterMember::clientUris).isEmpty();
+    }
+
+    @Test
+    void shouldCloseAtOnceWithoutAQuorumAndLeaveNoThread() throws Exception {
+        Set<Thread> before = Set.copyOf(Thread.getAllStackTraces().keySet());
+        Stream.of("a", "b").forEach(this::peer);
+        EtcdNode alone = start(node("a").cluster(peers));
+        CompletableFuture<Lock> waiting = alone.client().async().lock("/lock");
+        alone.close();
+        assertThatThrownBy(alone.ready()::get).hasMessageContaining("closed");
+        assertThatThrownBy(waiting::get).hasMessageContaining("closed");
+        await().until(() -> Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().startsWith("etcd-") && !before.contains(thread)));
+
+        assertThatThrownBy(node("a")::start).hasMessageContaining("cluster of 2 members");
+    }
+
+    @Test
+    void shouldHandOverLeadershipAndLocksWhenClosed() throws Exception {
+        List<EtcdNode> nodes = startThree(builder -> builder);
+        Map<String, Boolean> told = new ConcurrentHashMap<>();
+        nodes.forEach(node -> node.addLeadershipListener(leads -> told.put(node.name(), leads)));
+        await().until(() -> told.size() == 3 && Collections.frequency(told.values(), true) == 1);
+        EtcdNode leader = await().until(
+                        () -> nodes.stream().filter(EtcdNode::isLeader).findFirst(), Optional::isPresent)
+                .orElseThrow();
+        EtcdNode follower = nodes.get((nodes.indexOf(leader) + 1) % 3);
+        Lock held = leader.client().withSessionTtl(Duration.ofHours(1)).lock("/lock");
+
+        leader.close();
+        held.lost().get();
+        assertThat(follower.client().lock("/lock").fencingToken()).isGreaterThan(held.fencingToken());
+        await().until(() -> Boolean.FALSE.equals(told.get(leader.name())) && told.containsValue(true));
+        await().until(() -> follower.leader()
+                .filter(now -> !now.name().equals(leader.name()))
+                .isPresent());
+    }
+
+    @Test
+    void shouldGrowFromDefaultsToAClusterWithAReplica() throws Exception {
+        try (EtcdNode alone = node("a").start()) {
+            alone.client().put("k", "from the start");
+            assertThat(alone.members().get(0).peerUris()).isEmpty();
+            assertThatThrownBy(() -> alone.addLearner(peer("b"))).hasMessageContaining("no peer port");
+        }
+        Stream.of("a", "c").forEach(this::peer);
+        EtcdNode first = start(node("a").peerUri(peer("a")));
+        long second = first.addLearner(peer("b"));
+        EtcdNode voter = start(node("b").join(Map.of("a", peer("a"), "b", peer("b"))));
+        first.promote(second);
+        assertThat(voter.client().get("k")).isPresent();
+
+        long third = first.addLearner(peer("c"));
+        EtcdNode replica = start(node("c").join(peers).replica(true));
+        replica.client().put("k", "through the replica");
+        assertThat(replica.members())
+                .filteredOn(ClusterMember::isLearner)
+                .extracting(ClusterMember::id)
+                .containsExactly(third);
+
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        replica.addFailureListener(failure::complete);
+        first.removeMember(third);
+        assertThat(failure.get()).hasMessageContaining("removed");
+    }
+
+    @Test
+    void shouldTakeARealPeerUrlAfterAStartWithDefaults() {
+        EmbeddedEtcd.builder().dataDirectory(directory).start().close();
+        String url = peer("etcd0").toString();
+        ports.beforeListening();
+        try (var etcd = EmbeddedEtcd.builder()
+                .dataDirectory(directory)
+                .option("listen-peer-urls", url)
+                .option("initial-advertise-peer-urls", url)
+                .start()) {
+            assertThat(etcd.member(0).server().cluster().view().members().get(0).peerUrls())
+                    .containsExactly(url);
+        }
+    }
+
+    @Test
+    void shouldRepairAnEmptiedDirectory() throws Exception {
+        List<EtcdNode> nodes = startThree(builder -> builder.autoRepair(true));
+        nodes.get(0).client().put("k", "acknowledged");
+        List<Long> before =
+                nodes.get(0).members().stream().map(ClusterMember::id).toList();
+        nodes.get(2).close();
+        Directories.deleteTree(directory.resolve("c"));
+
+        EtcdNode emptied = start(node("c").cluster(peers).autoRepair(true));
+        emptied.ready().get();
+        assertThat(emptied.client().withTimeout(Duration.ofMinutes(1)).get("k")).isPresent();
+        assertThat(emptied.members())
+                .noneMatch(ClusterMember::isLearner)
+                .filteredOn(member -> !before.contains(member.id()))
+                .extracting(ClusterMember::name)
+                .containsExactly("c");
+    }
+
+    @Test
+    void shouldRestoreASnapshotWithHigherRevisions() throws Exception {
+        Path file = directory.resolve("snapshot.db");
+        long lastToken;
+        byte[] large = new byte[1 << 20];
+        new Random(1).nextBytes(large);
+        try (EtcdNode node = node("old").start()) {
+            node.client().put("k", large);
+            node.snapshot(file);
+            node.client().put("later", "");
+            lastToken = node.client().lock("/lock").fencingToken();
+        }
+        assertThatThrownBy(() -> node("old").restore(file)).hasMessageContaining("cannot restore");
+        EtcdNode restored = start(node("new").restore(file));
+        assertThat(restored.client().get("k").orElseThrow().bytes()).isEqualTo(large);
+        assertThat(restored.client().get("later")).isEmpty();
+        assertThat(restored.client().lock("/lock").fencingToken()).isGreaterThan(lastToken);
+    }
+
+    @Test
+    void shouldStayWithinItsMemoryBudget() {
+        EtcdNode node = start(node("a").memoryBudget(32 << 20));
+        for (int key = 0; key < 10; key++) {
+            node.client().put("/large/" + key, new byte[1 << 20]);
+        }
+        assertFails(EtcdException.Reason.TOO_LARGE, () -> node.client().get(Query.prefix("/large/")));
+        assertThat(node.client().scan(Query.prefix("/large/")).count()).isEqualTo(10);
+        List<Metric> metrics = new CopyOnWriteArrayList<>();
+        node.addMetricListener(metrics::add);
+        assertThat(metrics)
+                .filteredOn(metric -> metric.name().contains("max")
+                        && metric.name().startsWith("cairn_queue")
+                        && metric.name().contains("bytes"))
+                .hasSizeGreaterThan(5)
+                .allMatch(limit -> limit.value() <= 16 << 20);
+    }
+
+    @Test
+    void shouldServeEtcdsClientsIfAskedAndSayWhyItCannotStart() throws Exception {
+        URI uri = peer("clients");
+        EtcdNode node = start(node("a").clientUri(uri));
+        node.ready().get();
+        try (InputStream health = uri.resolve("/health").toURL().openStream()) {
+            assertThat(new String(health.readAllBytes(), UTF_8)).contains("\"health\":\"true\"");
+        }
+        assertThatThrownBy(node("a")::start).hasMessageContaining("in use by another");
+        assertThatThrownBy(node("b").clientUri(uri)::start).hasMessageContaining("address already in use");
+        assertThatThrownBy(node("b").cluster(" x = http://127.0.0.1:1,\r\n y=http://127.0.0.1:2\n")::start)
+                .hasMessageContaining("not among those of the cluster: [x, y]");
+        assertThatThrownBy(EtcdNode.builder()::start).hasMessageContaining("dataDirectory()");
+    }
+
+    @Test
+    void shouldAnswerAtOnceThatTheLeaderIsOutside() {
+        Stream.of("a", "b").forEach(this::peer);
+        EtcdNode leader = start(node("a").cluster(peers));
+        try (var etcd = EmbeddedEtcd.builder()
+                .option("name", "b")
+                .option("election-timeout", "50000")
+                .option("initial-election-tick-advance", "false")
+                .option("initial-cluster", "a=" + peer("a") + ",b=" + peer("b"))
+                .option("listen-peer-urls", peer("b").toString())
+                .option("initial-advertise-peer-urls", peer("b").toString())
+                .start()) {
+            await().until(leader::isLeader);
+            assertThatThrownBy(etcd::leader).hasMessageContaining("not a member of this EmbeddedEtcd");
+            assertThat(etcd.followers()).isEqualTo(etcd.members());
+            etcd.clock().advance(Duration.ofSeconds(1));
+        }
+    }
+}

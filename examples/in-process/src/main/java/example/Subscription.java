@@ -1,0 +1,25 @@
+package example;
+
+import dev.cairn.client.EtcdClient;
+import dev.cairn.client.Op;
+import dev.cairn.client.Page;
+import dev.cairn.client.Query;
+import dev.cairn.client.Txn;
+import dev.cairn.client.Watch;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Configuration published to subscribers: each gets all keys under a prefix, and never half of a transaction. */
+public final class Subscription {
+    private Subscription() {}
+
+    public static void publish(EtcdClient client, Map<String, String> settings) {
+        client.commit(Txn.of(settings.entrySet().stream()
+                .map(setting -> Op.put(setting.getKey(), setting.getValue()))
+                .toArray(Op[]::new)));
+    }
+
+    public static Watch<Page> subscribe(EtcdClient client, String prefix, Consumer<Map<String, String>> subscriber) {
+        return client.observe(Query.prefix(prefix)).forEach(page -> subscriber.accept(page.toMap()));
+    }
+}
