@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.net.URI;
 
 public final class EtcdCluster extends EmbeddedEtcd {
-    private EtcdCluster() { super(null); }
+    private EtcdCluster() { super(builder()); }
     public static EtcdCluster start() { throw new Error(); }
     public void stop() { throw new Error(); }
     public void restart(long delay, TimeUnit unit) throws InterruptedException { throw new Error(); }

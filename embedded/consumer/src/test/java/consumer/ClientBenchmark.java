@@ -1,21 +1,22 @@
 package consumer;
 
-import java.util.Comparator;
-import dev.cairn.embedded.EtcdNode;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.nio.file.Path;
-import dev.cairn.client.Query;
-import java.net.ServerSocket;
-import java.util.stream.Stream;
-import java.util.concurrent.TimeUnit;
-import java.net.URI;
 import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.cairn.client.Query;
+import dev.cairn.embedded.EtcdNode;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
 import io.etcd.jetcd.options.GetOption;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -40,7 +41,8 @@ import org.openjdk.jmh.annotations.Warmup;
 public class ClientBenchmark {
     private static final int KEYS = 1000;
     private static final String VALUE = "v".repeat(256);
-    private static final GetOption SERIALIZABLE = GetOption.builder().withSerializable(true).build();
+    private static final GetOption SERIALIZABLE =
+            GetOption.builder().withSerializable(true).build();
 
     private Path directory;
     private EtcdNode node;
@@ -68,7 +70,8 @@ public class ClientBenchmark {
         jetcd.close();
         node.close();
         try (Stream<Path> files = Files.walk(directory)) {
-            files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
+            files.sorted(Comparator.reverseOrder())
+                    .forEach(file -> file.toFile().delete());
         }
     }
 
@@ -79,12 +82,21 @@ public class ClientBenchmark {
 
     @Benchmark
     public Object getInProcess() {
-        return node.client().get(Query.key(nextKey()).serializable()).first().orElseThrow().bytes();
+        return node.client()
+                .get(Query.key(nextKey()).serializable())
+                .first()
+                .orElseThrow()
+                .bytes();
     }
 
     @Benchmark
     public Object getWithJetcd() {
-        return remote.get(ByteSequence.from(nextKey(), UTF_8), SERIALIZABLE).join().getKvs().get(0).getValue().getBytes();
+        return remote.get(ByteSequence.from(nextKey(), UTF_8), SERIALIZABLE)
+                .join()
+                .getKvs()
+                .get(0)
+                .getValue()
+                .getBytes();
     }
 
     @Benchmark
@@ -94,6 +106,9 @@ public class ClientBenchmark {
 
     @Benchmark
     public long putWithJetcd() {
-        return remote.put(ByteSequence.from(nextKey(), UTF_8), ByteSequence.from(VALUE, UTF_8)).join().getHeader().getRevision();
+        return remote.put(ByteSequence.from(nextKey(), UTF_8), ByteSequence.from(VALUE, UTF_8))
+                .join()
+                .getHeader()
+                .getRevision();
     }
 }

@@ -45,8 +45,8 @@ class JarTest {
             assertThat(jar.stream()
                             .map(JarEntry::getName)
                             .filter(name -> !name.endsWith("/"))
-                            .filter(name -> !name.matches(
-                                            "dev/cairn/(client|embedded|shaded)/.*|META-INF/([A-Z]|maven/|services/dev.cairn.shaded).*")
+                            .filter(name -> !name.matches("dev/cairn/(client|embedded|shaded)/.*"
+                                            + "|META-INF/([A-Z]|maven/|services/dev.cairn.shaded).*")
                                     || name.contains("logback")))
                     .isEmpty();
         }
@@ -83,12 +83,14 @@ class JarTest {
 
     @Test
     void shouldGetTheHeapBackAfterEachReset() throws Exception {
-        assertThat(java("-Xmx512m", "-cp", CLASS_PATH, "consumer.Probe", "resets")).containsPattern("heap MiB: [1-6]?\\d\\R");
+        assertThat(java("-Xmx512m", "-cp", CLASS_PATH, "consumer.Probe", "resets"))
+                .containsPattern("heap MiB: [1-6]?\\d\\R");
     }
 
     @Test
     void shouldWarnOnlyOfWhatMattersAndTellTheReason() throws Exception {
-        assertThat(java("-cp", CLASS_PATH, "consumer.Probe", "warnings").lines().filter(line -> line.startsWith("WARN")))
+        String output = java("-cp", CLASS_PATH, "consumer.Probe", "warnings");
+        assertThat(output.lines().filter(line -> line.startsWith("WARN")))
                 .isNotEmpty()
                 .allMatch(line -> line.contains("backup") && line.contains("does not exist"));
     }
@@ -96,7 +98,8 @@ class JarTest {
     @Test
     void shouldNameTheVersionOfSlf4jThatItNeeds() throws Exception {
         Path old = Path.of(System.getProperty("basedir"), "target", "dependency", "slf4j-api.jar");
-        String path = String.join(File.pathSeparator, locationOf(EmbeddedEtcd.class), old.toString(), locationOf(Probe.class));
+        String path = String.join(
+                File.pathSeparator, locationOf(EmbeddedEtcd.class), old.toString(), locationOf(Probe.class));
         assertThat(java("-cp", path, "consumer.Probe", "refusal")).contains("slf4j-api 2.0 or later");
     }
 

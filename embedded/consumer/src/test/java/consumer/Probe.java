@@ -1,9 +1,9 @@
 package consumer;
 
-import dev.cairn.embedded.EmbeddedEtcdException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cairn.embedded.EmbeddedEtcd;
+import dev.cairn.embedded.EmbeddedEtcdException;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;

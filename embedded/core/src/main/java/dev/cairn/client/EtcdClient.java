@@ -86,7 +86,7 @@ public interface EtcdClient {
     /** Like {@link #lock}, but gives up if others still hold the lock after this time. Zero tries once. */
     Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
 
-    /** Waits until this candidate leads, as {@link #lock} waits. Others see the value, as with {@code etcdctl elect}. */
+    /** Waits like {@link #lock} until this candidate leads. Others see the value, as with {@code etcdctl elect}. */
     Leadership campaign(String election, String value) throws InterruptedException;
 
     /** The value of the election's leader. */

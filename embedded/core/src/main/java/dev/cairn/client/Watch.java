@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 
 /**
  * A sequence of items that continues through elections, outages and restarts of the member, without a gap or a
- * repetition. It reads only a little ahead, so a slow reader costs no memory. Thread-safe; each item is handed out once.
+ * repetition. It reads only a little ahead, so a slow reader costs no memory. Each item is handed out once.
+ * Thread-safe.
  *
  * <p>It ends with an {@link EtcdException}: {@code CLOSED}, {@code DENIED}, {@code COMPACTED} if the history no longer
  * has the next event, or {@code TOO_LARGE} if the events of one revision exceed a quarter of the memory budget.

@@ -89,7 +89,8 @@ public class EmbeddedEtcd implements AutoCloseable {
     /**
      * Returns the leader, after an election if one is due.
      *
-     * @throws EmbeddedEtcdException if no majority of the members can reach each other, or if the leader is not one of the {@link #members}
+     * @throws EmbeddedEtcdException if no majority of the members can reach each other, or if the leader is not one of
+     *     the {@link #members}
      */
     public EtcdMember leader() {
         return cluster.call(cluster::awaitLocalLeader)

@@ -233,7 +233,7 @@ public final class EtcdNode implements AutoCloseable {
                     "initial-cluster", peers.replaceAll("\\s*([,=])\\s*", "$1").strip());
         }
 
-        /** As {@link #cluster(Map)}, for a running cluster that has {@linkplain EtcdNode#addLearner added} this member. */
+        /** As {@link #cluster(Map)}, for a cluster that has {@linkplain EtcdNode#addLearner added} this member. */
         public Builder join(Map<String, URI> peers) {
             return cluster(peers).option("initial-cluster-state", "existing");
         }
@@ -315,8 +315,8 @@ public final class EtcdNode implements AutoCloseable {
 
         /**
          * Creates the data directory from a snapshot, now. The directory must be empty. Restore the same snapshot for
-         * every member of the {@link #cluster(Map)}, then start them. Revisions continue a billion higher, so that fencing
-         * tokens keep growing and watches start over.
+         * every member of the {@link #cluster(Map)}, then start them. Revisions continue a billion higher, so that
+         * fencing tokens keep growing and watches start over.
          *
          * @throws EmbeddedEtcdException if that fails
          */

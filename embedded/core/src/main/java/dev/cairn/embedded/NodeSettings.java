@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /** The configuration that follows from the builder of an {@link EtcdNode}. Stateless. */
 final class NodeSettings {
-    /** A member without a client URL would count as one that has never started, and so could found its cluster again. */
+    /** A member without a client URL counts as one that has never started, and could found its cluster again. */
     private static final String NO_CLIENT_PORT = "http://no-client-port.invalid:2379";
 
     /** Far more revisions than a cluster writes between a snapshot and its restore. etcd recommends this value. */

@@ -33,11 +33,6 @@ public final class Loggers {
 
     public static Logger getLogger(String name) {
         Logger logger = getILoggerFactory().getLogger(name);
-        // Netty recognizes other loggers by their class, and has no pairs.
-        return name.contains(".netty.") ? logger : withDetails(logger);
-    }
-
-    static Logger withDetails(Logger logger) {
         SubstituteLogger detailed = new SubstituteLogger(logger.getName(), null, true) {
             @Override
             public LoggingEventBuilder atWarn() {

@@ -10,9 +10,18 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
 import dev.cairn.files.Directories;
+import dev.cairn.testing.tls.Authority;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.TlsChannelCredentials;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,6 +44,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Members of applications, on disk and on loopback ports. */
 @Timeout(120)
 class NodeTest {
+    private static final String MARKED = "a value that is easy to find";
+
     private final ReservedPorts ports = new ReservedPorts();
     private final Map<String, URI> peers = new TreeMap<>();
     private final List<AutoCloseable> started = new ArrayList<>();
@@ -201,6 +212,94 @@ class NodeTest {
                 .filteredOn(member -> !before.contains(member.id()))
                 .extracting(ClusterMember::name)
                 .containsExactly("c");
+    }
+
+    @Test
+    void shouldRepairDamageThatAReadFinds() throws Exception {
+        List<EtcdNode> nodes = startThree(builder -> builder.autoRepair(true));
+        nodes.get(2).client().put("k", MARKED);
+        nodes.get(2).close();
+        EtcdNode damaged = start(node("c").cluster(peers).autoRepair(true));
+        damaged.ready().get();
+        damageMarkedValue("c");
+
+        assertThat(damaged.client()
+                        .withTimeout(Duration.ofMinutes(1))
+                        .get("k")
+                        .orElseThrow()
+                        .value())
+                .isEqualTo(MARKED);
+    }
+
+    @Test
+    void shouldReportDamageThatItCannotRepairAndGiveUpItsLocks() throws Exception {
+        try (EtcdNode node = node("a").start()) {
+            node.client().put("k", MARKED);
+        }
+        EtcdNode node = start(node("a"));
+        Lock lock = node.client().withSessionTtl(Duration.ofHours(1)).lock("/lock");
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        node.addFailureListener(failure::complete);
+        damageMarkedValue("a");
+
+        assertFails(EtcdException.Reason.CLOSED, () -> node.client().get("k"));
+        assertThat(failure.get()).hasMessageContainingAll("a has failed", "damaged");
+        lock.lost().get();
+    }
+
+    private void damageMarkedValue(String name) throws IOException {
+        Path store;
+        try (Stream<Path> files = Files.walk(directory.resolve(name))) {
+            store = files.filter(file -> file.endsWith("data.mdb")).findFirst().orElseThrow();
+        }
+        String content = Files.readString(store, StandardCharsets.ISO_8859_1);
+        assertThat(content.contains(MARKED)).isTrue();
+        try (FileChannel file = FileChannel.open(store, StandardOpenOption.WRITE)) {
+            for (int at = content.indexOf(MARKED); at >= 0; at = content.indexOf(MARKED, at + 1)) {
+                file.write(ByteBuffer.wrap(new byte[1]), at);
+            }
+        }
+    }
+
+    @Test
+    void shouldRequireCertificatesOfPeersAndClients() throws Exception {
+        Path certificate = directory.resolve("node.crt");
+        Path key = directory.resolve("node.key");
+        Path trusted = directory.resolve("ca.crt");
+        Authority authority = new Authority();
+        authority.write(trusted);
+        Authority.write(authority.issue("node", "127.0.0.1"), certificate, key);
+        Stream.of("a", "b").forEach(name -> peers.put(name, URI.create("https://127.0.0.1:" + ports.reserve())));
+        URI clients = URI.create("https://127.0.0.1:" + ports.reserve());
+        EtcdNode first = start(node("a")
+                .cluster(peers)
+                .peerTls(certificate, key, trusted)
+                .clientUri(clients)
+                .clientTls(certificate, key, trusted));
+        start(node("b").cluster(peers).peerTls(certificate, key, trusted));
+        first.client().withTimeout(Duration.ofMinutes(1)).put("k", "over TLS");
+
+        TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder().trustManager(trusted.toFile());
+        try (TestClient anonymous = new TestClient(clients, tls.build());
+                TestClient known = new TestClient(
+                        clients,
+                        tls.keyManager(certificate.toFile(), key.toFile()).build())) {
+            assertThatThrownBy(() -> anonymous.get("k")).hasMessageContaining("UNAVAILABLE");
+            assertThat(known.get("k")).contains("over TLS");
+        }
+    }
+
+    @Test
+    void shouldUseItsLoginForTheClientAndForSnapshots() throws Exception {
+        URI uri = peer("clients");
+        EtcdNode node =
+                start(node("a").clientUri(uri).option("bcrypt-cost", "4").user("root", "secret"));
+        node.client().put("k", "v");
+        try (TestClient admin = new TestClient(uri, InsecureChannelCredentials.create())) {
+            admin.enableAuthAndLogIn();
+        }
+        node.snapshot(directory.resolve("snapshot.db"));
+        assertThat(node.client().get("k")).isPresent();
     }
 
     @Test

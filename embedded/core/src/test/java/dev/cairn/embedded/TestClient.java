@@ -20,6 +20,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import java.net.URI;
 import java.util.Optional;
 
 /** A gRPC client of one member. */
@@ -32,8 +33,11 @@ final class TestClient implements AutoCloseable {
     }
 
     TestClient(EtcdMember member, ChannelCredentials credentials) {
-        connection = Grpc.newChannelBuilder(member.clientUri().getAuthority(), credentials)
-                .build();
+        this(member.clientUri(), credentials);
+    }
+
+    TestClient(URI uri, ChannelCredentials credentials) {
+        connection = Grpc.newChannelBuilder(uri.getAuthority(), credentials).build();
     }
 
     Channel channel() {

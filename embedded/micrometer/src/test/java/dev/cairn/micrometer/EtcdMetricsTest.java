@@ -4,15 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.embedded.EmbeddedEtcd;
 import dev.cairn.embedded.EtcdMember;
+import dev.cairn.embedded.EtcdNode;
 import dev.cairn.embedded.Metric;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class EtcdMetricsTest {
@@ -26,6 +29,21 @@ class EtcdMetricsTest {
                         .send(request, HttpResponse.BodyHandlers.ofString())
                         .statusCode())
                 .isEqualTo(200);
+    }
+
+    @Test
+    void shouldBindANode(@TempDir Path directory) {
+        try (var node = EtcdNode.builder().name("a").dataDirectory(directory).start();
+                var metrics = new EtcdMetrics(node)) {
+            metrics.bindTo(registry);
+            node.client().put("k", "v");
+            assertThat(registry.get("etcd.mvcc.put")
+                            .tags("member", "a")
+                            .functionCounter()
+                            .count())
+                    .isEqualTo(1);
+            assertThat(registry.get("etcd.server.has.leader").gauge().value()).isEqualTo(1);
+        }
     }
 
     @Test

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Applications call a service that continues on the event loop of the call, while the port closes. The events of a call
- * never overlap, and each call ends once. If the port was closed first, nothing is answered, so only the port can end it.
+ * never overlap, and each call ends once. In half of the runs the service never responds.
  */
 final class InProcessScenario {
     private static final List<String> CALLERS = List.of("a", "b");
