@@ -59,20 +59,24 @@ class DiagnosisTest {
                 .toArray(String[]::new));
     }
 
-    private static void soon(ThrowingRunnable assertion) {
+    static void soon(ThrowingRunnable assertion) {
         await().atMost(NAMED_WITHIN)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(assertion);
     }
 
-    private static void awaitFinding(Group group, int exit, String... texts) {
+    private void awaitFinding(Group group, int exit, String... texts) {
         soon(() -> {
             Command.Result result = doctor(group);
             assertThat(result.out()).containsSubsequence(texts);
             assertThat(result.exit()).as(result.out()).isEqualTo(exit);
         });
+        afterFinding(group);
     }
+
+    /** Runs while the fault that the doctor has just named lasts. */
+    void afterFinding(Group group) {}
 
     private static <R> R ask(Group group, int member, Function<AdminGrpc.AdminBlockingStub, R> call) {
         return call.apply(
@@ -101,6 +105,7 @@ class DiagnosisTest {
                 assertThat(doctor(group).out())
                         .containsSubsequence("The disk of m1 is slow", "p50 ", "#slow-disk", "m2 is behind");
             });
+            afterFinding(group);
             FailPointControl.switchOff(group.member(1), "walBeforeSync");
             FailPointControl.set(group.member(2), "beforeApplyOneEntryNormal", "sleep(\"1h\")");
             group.client(0).put("k", "v", 0);
@@ -108,6 +113,7 @@ class DiagnosisTest {
 
             group.member(2).kill();
             awaitFinding(group, 2, "m2 is down", "refused", "if one more voter fails");
+            assertThat(doctor(group).out()).doesNotContain("(..)");
             for (int leader : new int[] {1, 0, 1, 0}) {
                 group.makeLeader(leader);
             }
@@ -138,7 +144,7 @@ class DiagnosisTest {
     }
 
     /** A member that starts without a quorum serves no client. */
-    private static void assertDiagnosisOfAMemberThatCannotStart(Group group) {
+    private void assertDiagnosisOfAMemberThatCannotStart(Group group) {
         group.member(0).kill();
         awaitFinding(group, 3, "No endpoint responds", group.member(0).target(), "/diagnosis");
         String url = "http://127.0.0.1:" + Ports.next();
@@ -214,7 +220,7 @@ class DiagnosisTest {
         soon(() -> assertThat(total.get().getWatchers()).isZero());
     }
 
-    private static void assertDetailDependsOnTheLogin(Group group) {
+    private void assertDetailDependsOnTheLogin(Group group) {
         group.ctlUntilDone(0, "user", "add", "root:secret");
         group.ctlUntilDone(0, "user", "add", "tenant:secret");
         group.ctlUntilDone(0, "auth", "enable");
@@ -333,6 +339,7 @@ class DiagnosisTest {
                                     "doctor", "--endpoints=" + group.member(0).target())
                             .out())
                     .contains("The audit of m0 is failing", "#failing-audit"));
+            afterFinding(group);
 
             var ignored = MaintenanceGrpc.newBlockingStub(group.client(1).channel())
                     .alarm(AlarmRequest.newBuilder()

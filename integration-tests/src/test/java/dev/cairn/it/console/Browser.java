@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** A headless Chromium, driven through WebDriver. It resolves no names, so it reaches only the test's servers. */
-final class Browser implements AutoCloseable {
+public final class Browser implements AutoCloseable {
     static final String ENTER = "\uE007";
     static final String TAB = "\uE004";
     static final String ESCAPE = "\uE00C";
@@ -42,7 +42,7 @@ final class Browser implements AutoCloseable {
     private final Path downloads;
     private String base;
 
-    Browser(Path downloads) {
+    public Browser(Path downloads) {
         assumeTrue(Files.isExecutable(DRIVER), "the packages chromium and chromium-driver are not installed");
         this.downloads = downloads;
         driver = Command.start(List.of(DRIVER.toString(), "--port=0"));
@@ -74,7 +74,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** Loads the page anew, even if only the fragment differs. */
-    Browser open(String url) {
+    public Browser open(String url) {
         post("/url", Map.of("url", "about:blank"));
         post("/url", Map.of("url", url));
         return this;
@@ -138,7 +138,7 @@ final class Browser implements AutoCloseable {
         return evaluate("document.querySelector('" + selector + "').innerText").getAsString();
     }
 
-    String text() {
+    public String text() {
         return textOf("body");
     }
 

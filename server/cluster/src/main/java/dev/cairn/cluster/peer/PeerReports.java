@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /** Both sides of the peer path on which members of Cairn report about themselves. etcd responds with 404. */
 public final class PeerReports implements MemberReports {
@@ -28,6 +29,9 @@ public final class PeerReports implements MemberReports {
 
     /** Longer than the limit for a connection, which tells a machine that is gone from a process that is frozen. */
     private static final Duration LIMIT = Duration.ofMillis(2250);
+
+    /** Netty's native transport begins an error with the call that has failed. */
+    private static final Pattern SYSTEM_CALL = Pattern.compile("\\w+\\(\\.\\.\\) failed[^:]*: ");
 
     private final Cluster cluster;
     private final PeerClient client;
@@ -97,7 +101,8 @@ public final class PeerReports implements MemberReports {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         return rowOf(member)
-                .setError(String.valueOf(cause.getMessage()))
+                .setError(
+                        SYSTEM_CALL.matcher(String.valueOf(cause.getMessage())).replaceFirst(""))
                 .setTimedOut(waitedNanos >= LIMIT.toNanos())
                 .build();
     }
