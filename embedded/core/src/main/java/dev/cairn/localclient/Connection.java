@@ -163,6 +163,7 @@ public final class Connection implements AutoCloseable {
         return open.size();
     }
 
+    /** Those whose revocation has not ended. */
     Set<RenewedLease> leases() {
         return leases;
     }
@@ -177,11 +178,9 @@ public final class Connection implements AutoCloseable {
 
     /** Ends all calls, watches, leases and locks. The leases are revoked if that takes less than a second. */
     public void endAll() {
-        // Taken first, so that it lacks the calls that revoke.
-        List<Runnable> actions = List.copyOf(open);
+        runEndActions();
         CompletableFuture<?>[] revocations =
                 leases.stream().map(RenewedLease::lose).toArray(CompletableFuture<?>[]::new);
-        run(actions);
         try {
             CompletableFuture.allOf(revocations).get(CLOSE_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
@@ -191,10 +190,13 @@ public final class Connection implements AutoCloseable {
         }
     }
 
-    private void run(Iterable<Runnable> endActions) {
-        for (Runnable action : endActions) {
-            if (open.remove(action)) {
-                action.run();
+    /** In one turn, so that no contender wins a lock that another one gives up here. */
+    private void runEndActions() {
+        synchronized (turn) {
+            for (Runnable action : List.copyOf(open)) {
+                if (open.remove(action)) {
+                    action.run();
+                }
             }
         }
     }
@@ -204,7 +206,7 @@ public final class Connection implements AutoCloseable {
     public void close() {
         endAll();
         closed = true;
-        run(open);
+        runEndActions();
         leases.forEach(RenewedLease::lose);
         clientThread.shutdown();
         threads.awaitEnd(CLOSE_LIMIT);

@@ -158,7 +158,7 @@ final class RenewedLease implements Lease {
             }
             ended = true;
         }
-        connection.leases().remove(this);
+        revoked.thenRun(() -> connection.leases().remove(this));
         connection.notifyListener(notification);
         connection.execute(() -> {
             renewal.cancel(false);

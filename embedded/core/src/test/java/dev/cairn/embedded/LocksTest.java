@@ -4,10 +4,12 @@ import static dev.cairn.embedded.ClientAssertions.assertFails;
 import static dev.cairn.embedded.ClientAssertions.awaitCount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.KeyValue;
 import dev.cairn.client.Leadership;
 import dev.cairn.client.Lease;
 import dev.cairn.client.Lock;
@@ -58,6 +60,19 @@ class LocksTest {
             assertThat(renewed.isAlive()).isFalse();
             etcd.heal();
             awaitCount(client, "/renewed", 0);
+        }
+    }
+
+    /** The others elect a new leader meanwhile, which counts the TTL from then. */
+    @Test
+    void shouldNotTrustRenewalsByALeaderWithoutFollowers() {
+        try (var three = EmbeddedEtcd.builder().members(3).start()) {
+            EtcdMember leader = three.leader();
+            Lease lease = leader.client().withSessionTtl(SHORTEST_TTL).lease();
+            three.isolate(leader);
+            long expiryNanos = System.nanoTime() + SHORTEST_TTL.toNanos();
+            await().pollInterval(Duration.ofMillis(10)).until(() -> System.nanoTime() - expiryNanos >= 0);
+            assertThat(lease.isAlive()).isFalse();
         }
     }
 
@@ -117,8 +132,13 @@ class LocksTest {
         assertThat(deleted.isHeld()).isFalse();
 
         Lock expired = client.lock("/lock");
-        CompletableFuture<Lock> waiting = client.async().lock("/lock");
+        CompletableFuture<Lock> waiting =
+                client.withSessionTtl(Duration.ofHours(1)).async().lock("/lock");
         awaitCount(client, "/lock/", 2);
+        client.scan(Query.prefix("/lock/"))
+                .map(KeyValue::key)
+                .filter(key -> !key.equals(expired.key()))
+                .forEach(client::delete);
         etcd.clock().advance(Duration.ofMinutes(1));
         assertThat(client.commit(Txn.when(expired.held()).then(Op.put("k", "late")))
                         .succeeded())

@@ -17,6 +17,7 @@ import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cairn.transport.inprocess.InProcessPort;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
@@ -39,6 +40,12 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     private final Access access;
     private final Credentials caller;
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
+
+    /**
+     * A client in the process shares the member's pauses. Its first renewal after one would reach a leader that does
+     * not know its successor yet, and make it hold a lock for longer than the successor grants it.
+     */
+    private final boolean confirmsLeader = Caller.current().connection() == InProcessPort.ADDRESS;
 
     /** A refusal ends the call, and the client's end of stream may arrive after it. */
     private volatile boolean refused;
@@ -95,6 +102,10 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     private void renew(long lease) {
+        if (confirmsLeader) {
+            whenCaughtUp(lease);
+            return;
+        }
         renewals.renew(
                 lease,
                 Completion.of(

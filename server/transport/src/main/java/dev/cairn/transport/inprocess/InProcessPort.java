@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
 /** Starts calls to the services of one run of a member. Thread-safe. */
 public final class InProcessPort {
     /** The client's address in the audit, in logs and in the table of clients. */
-    static final SocketAddress ADDRESS = new SocketAddress() {
+    public static final SocketAddress ADDRESS = new SocketAddress() {
         private static final long serialVersionUID = 1;
 
         @Override
