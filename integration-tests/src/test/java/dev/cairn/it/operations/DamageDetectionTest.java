@@ -49,7 +49,8 @@ class DamageDetectionTest {
             server.await("a pass", LIMIT, () -> server.logTail().contains("scrub found no damage"));
             FileDamage.flip(server.dataDirectory(), "never read again");
             server.await("the finding", LIMIT, () -> server.page("/metrics").contains("cairn_scrub_damaged 1"));
-            assertThat(server.logTail()).contains("does not match its checksum", DAMAGED);
+            awaitLog(server, "scrub found damage");
+            assertThat(server.log()).contains("does not match its checksum", DAMAGED);
             assertThat(ctl(server, "get", "key")).contains("current");
         }
     }
