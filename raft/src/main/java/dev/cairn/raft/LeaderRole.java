@@ -12,8 +12,6 @@ import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.progress.Progress;
 import dev.cairn.raft.progress.ProgressTracker;
 import dev.cairn.raft.progress.ReplicationState;
-import dev.cairn.raft.quorum.Vote;
-import dev.cairn.raft.quorum.VoteResult;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +85,7 @@ final class LeaderRole implements Role {
         }
         if (heartbeatElapsedTicks >= machine.config().heartbeatTicks()) {
             heartbeatElapsedTicks = 0;
-            replicator.broadcastHeartbeat(reads.newestContext());
+            broadcastHeartbeat(machine);
         }
     }
 
@@ -332,10 +330,7 @@ final class LeaderRole implements Role {
         if (progress.match() < machine.log().lastIndex() || progress.isProbing()) {
             replicator.sendAppend(response.from(), progress);
         }
-        if (machine.config().readOnlyOption() == ReadOnlyOption.SAFE
-                && !response.context().isEmpty()) {
-            confirmReads(machine, response);
-        }
+        confirm(machine, progress, machine.heartbeats().numberOf(response.context()));
     }
 
     /**
@@ -481,26 +476,36 @@ final class LeaderRole implements Role {
         }
         switch (machine.config().readOnlyOption()) {
             case SAFE -> {
-                PendingReads.Read read = new PendingReads.Read(request, committed);
-                if (!reads.add(read)) {
+                if (reads.add(new PendingReads.Read(
+                        request, committed, machine.heartbeats().next()))) {
+                    broadcastHeartbeat(machine);
+                } else {
                     machine.eventLog().readsFull();
-                    return;
                 }
-                reads.confirm(machine.id(), read.context());
-                replicator.broadcastHeartbeat(read.context());
             }
             case LEASE_BASED -> grant(machine, request, committed);
         }
     }
 
-    private void confirmReads(RaftMachine machine, Message response) {
-        IdSet confirmed = reads.confirm(response.from(), response.context());
-        VoteResult result =
-                machine.configuration().quorum().voteResult(id -> confirmed.contains(id) ? Vote.GRANTED : Vote.MISSING);
-        if (result == VoteResult.WON) {
-            for (PendingReads.Read read : reads.takeUpTo(response.context())) {
-                grant(machine, read.request(), read.index());
-            }
+    private void broadcastHeartbeat(RaftMachine machine) {
+        long number = machine.heartbeats().next();
+        replicator.broadcastHeartbeat(machine.heartbeats().send());
+        Progress self = tracker.get(machine.id());
+        if (self != null) {
+            confirm(machine, self, number);
+        }
+    }
+
+    /** Records that a member has responded to this heartbeat, and grants the reads that a quorum has now confirmed. */
+    private void confirm(RaftMachine machine, Progress member, long heartbeat) {
+        member.respondedTo(heartbeat);
+        if (heartbeat <= machine.heartbeats().confirmed()) {
+            return;
+        }
+        machine.heartbeats().confirm(tracker.confirmedHeartbeat());
+        PendingReads.Read read;
+        while ((read = reads.takeConfirmedBy(machine.heartbeats().confirmed())) != null) {
+            grant(machine, read.request(), read.index());
         }
     }
 

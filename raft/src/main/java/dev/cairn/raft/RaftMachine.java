@@ -60,6 +60,7 @@ final class RaftMachine {
     private final RaftEventLog eventLog;
     private final RaftLog log;
     private final Outbox outbox;
+    private final Heartbeats heartbeats = new Heartbeats();
     private List<ReadState> readStates = new ArrayList<>();
 
     private Configuration configuration = Configuration.EMPTY;
@@ -117,6 +118,10 @@ final class RaftMachine {
 
     Outbox outbox() {
         return outbox;
+    }
+
+    Heartbeats heartbeats() {
+        return heartbeats;
     }
 
     Configuration configuration() {

@@ -16,6 +16,9 @@ public final class Progress {
     /** The last commit index that was sent, but not higher than the entries that the member can have. */
     private long sentCommit;
 
+    /** The number of the newest heartbeat to which the member has responded in this term. */
+    private long heartbeat;
+
     private ReplicationState state = new ReplicationState.Probe();
     private boolean recentActive;
     private boolean learner;
@@ -50,6 +53,15 @@ public final class Progress {
 
     public void recentActive(boolean value) {
         recentActive = value;
+    }
+
+    long heartbeat() {
+        return heartbeat;
+    }
+
+    /** Records a response to the heartbeat with this number. Responses may arrive in any order. */
+    public void respondedTo(long number) {
+        heartbeat = Math.max(heartbeat, number);
     }
 
     public boolean isLearner() {

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link Progress} of each member of the configuration, in unsigned order of the ids. */
@@ -67,9 +68,18 @@ public final class ProgressTracker {
 
     /** The highest index that a quorum has acknowledged. */
     public long committedIndex() {
+        return reachedByQuorum(Progress::match);
+    }
+
+    /** The newest heartbeat such that a quorum has responded to it or to a later one. */
+    public long confirmedHeartbeat() {
+        return reachedByQuorum(Progress::heartbeat);
+    }
+
+    private long reachedByQuorum(ToLongFunction<Progress> reached) {
         return quorum.committedIndex(id -> {
             Progress progress = members.get(id);
-            return progress == null ? 0 : progress.match();
+            return progress == null ? 0 : reached.applyAsLong(progress);
         });
     }
 

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * complete once the apply loop has reached the index of the round. The only member of a cluster needs no round.
  *
  * <p>Any thread may add a read; all other work is done by the Raft loop. A round without a response is repeated every
- * 500 ms, because its messages may be lost. Bounded: reads that exceed the bound fail with TOO_MANY_REQUESTS.
+ * 500 ms, because its messages may be lost. Each repetition has a new context, because earlier releases of etcd and
+ * Cairn lead unsafely when they get one context twice. Bounded: reads that exceed the bound fail with TOO_MANY_REQUESTS.
  */
 public final class ReadIndexQueue implements ReadGate {
     private static final Logger LOG = LoggerFactory.getLogger(ReadIndexQueue.class);
@@ -49,7 +50,9 @@ public final class ReadIndexQueue implements ReadGate {
      */
     private volatile List<Waiting> inRound = List.of();
 
-    private ByteString roundContext = ByteString.EMPTY;
+    /** The contexts with which the current round was asked for. The timeout of its reads bounds their number. */
+    private final List<ByteString> roundContexts = new ArrayList<>();
+
     private long roundAskedNanos;
     private volatile boolean stopped;
     private final NanoClock clock;
@@ -115,8 +118,7 @@ public final class ReadIndexQueue implements ReadGate {
                 return null;
             }
             inRound = drain();
-            roundContext = ByteString.copyFrom(
-                    ByteBuffer.allocate(Long.BYTES).putLong(ids.next()).flip());
+            roundContexts.clear();
         } else if (nowNanos - roundAskedNanos < RETRY_NANOS) {
             return null;
         } else {
@@ -126,12 +128,14 @@ public final class ReadIndexQueue implements ReadGate {
                     .log();
         }
         roundAskedNanos = nowNanos;
-        return roundContext;
+        ByteString context = ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, ids.next()));
+        roundContexts.add(context);
+        return context;
     }
 
     /** The leader has answered a round: its reads may be answered once this index is applied. Raft loop only. */
     void granted(ByteString context, long index) {
-        if (context.equals(roundContext) && !inRound.isEmpty()) {
+        if (roundContexts.contains(context) && !inRound.isEmpty()) {
             granted.add(new Granted(index, inRound));
             inRound = List.of();
         }

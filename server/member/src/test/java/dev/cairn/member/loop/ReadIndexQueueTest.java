@@ -54,6 +54,21 @@ class ReadIndexQueueTest {
     }
 
     @Test
+    void shouldRepeatARoundWithANewContextAndAcceptEitherResponse() {
+        await(1);
+        ByteString first = ask();
+        ByteString second = reads.roundToAsk(now + TimeUnit.SECONDS.toNanos(1));
+        assertThat(second).isNotNull().isNotEqualTo(first);
+        reads.granted(first, 10);
+        await(1);
+        ask();
+        reads.granted(Objects.requireNonNull(second), 10);
+        reads.applied(10);
+
+        assertThat(granted).as("not the read of the next round").containsExactly(10L);
+    }
+
+    @Test
     void shouldAnswerOnTheExecutorOfTheCaller() {
         List<Runnable> one = new ArrayList<>();
         List<Runnable> other = new ArrayList<>();

@@ -1,0 +1,42 @@
+package dev.cairn.raft;
+
+import com.google.protobuf.ByteString;
+import java.nio.ByteBuffer;
+
+/**
+ * Numbers the heartbeats that a node broadcasts, from 1 and across its terms. The number is the heartbeat's context,
+ * which every member returns in its response. Confined to the machine.
+ *
+ * <p>If a quorum has responded to heartbeat n or a later one, no leader of a later term had been elected when n was
+ * sent. A restart begins at 1 again, but also ends the term, and responses of earlier terms are ignored.
+ */
+final class Heartbeats {
+    private long sent;
+    private long confirmed;
+
+    /** The number that the next heartbeat gets. */
+    long next() {
+        return sent + 1;
+    }
+
+    /** Counts a heartbeat, and returns its context. */
+    ByteString send() {
+        return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, ++sent));
+    }
+
+    /** The number in the context of a response; 0 if this node has sent no such heartbeat. */
+    long numberOf(ByteString context) {
+        long number =
+                context.size() == Long.BYTES ? context.asReadOnlyByteBuffer().getLong() : 0;
+        return number > 0 && number <= sent ? number : 0;
+    }
+
+    void confirm(long number) {
+        confirmed = Math.max(confirmed, number);
+    }
+
+    /** The newest heartbeat to which a quorum has responded; 0 if there is none. */
+    long confirmed() {
+        return confirmed;
+    }
+}
