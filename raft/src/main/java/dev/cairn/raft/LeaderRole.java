@@ -158,6 +158,11 @@ final class LeaderRole implements Role {
 
     // Proposals.
 
+    /** Whether {@link #propose} passes its checks of this node's state. */
+    boolean acceptsProposals(RaftMachine machine) {
+        return tracker.get(machine.id()) != null && transferee == Message.NONE;
+    }
+
     private StepOutcome propose(RaftMachine machine, List<Entry> proposed) {
         if (tracker.get(machine.id()) == null) {
             // This node has been removed, but leads until another member takes over. It must not append to a log of

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *   input    tick  step  propose  proposeConfChange  applyConfChange  readIndex  campaign  transferLeader
  *            forgetLeader  reportUnreachable  reportStopped  reportSnapshot
  *   output   hasReady  ready  advance
- *   inspect  status  checkInvariants
+ *   inspect  status  softState  acceptsProposals  checkInvariants
  * </pre>
  *
  * <p>{@link RaftConfig#asyncStorageWrites} selects one of two modes. In synchronous mode, each {@link Ready} is
@@ -403,6 +403,21 @@ public final class RaftNode {
     }
 
     // Inspection.
+
+    /** The role and the leader, including a change that no {@link Ready} has reported yet. */
+    public SoftState softState() {
+        return machine.softState();
+    }
+
+    /**
+     * Whether a well-formed proposal would be appended or forwarded now, unless it exceeds
+     * {@link RaftConfig#maxUncommittedEntriesSize}.
+     */
+    public boolean acceptsProposals() {
+        return machine.role() instanceof LeaderRole leading
+                ? leading.acceptsProposals(machine)
+                : machine.leader() != Message.NONE && !config.disableProposalForwarding();
+    }
 
     /** The current status of the node. */
     public RaftStatus status() {

@@ -2,7 +2,7 @@ package dev.cairn.member.loop;
 
 import dev.cairn.raft.message.Message;
 import java.util.ArrayDeque;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
 
 /**
  * Proposals of other members that the Raft core has not accepted yet. Their senders never repeat them, so each one that
@@ -15,8 +15,7 @@ final class ForwardedProposals {
 
     private final long bytesMax;
     private final long timeoutNanos;
-    private final ArrayDeque<Waiting> fresh = new ArrayDeque<>();
-    private final ArrayDeque<Waiting> refused = new ArrayDeque<>();
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private long bytes;
 
     ForwardedProposals(HeapShare heap, long timeoutNanos) {
@@ -27,32 +26,35 @@ final class ForwardedProposals {
     /** Drops the message if the limit is reached. */
     void add(Message proposal, long nowNanos) {
         if (bytes < bytesMax) {
-            fresh.add(new Waiting(proposal, nowNanos + timeoutNanos));
+            waiting.add(new Waiting(proposal, nowNanos + timeoutNanos));
             bytes += HeapShare.bytesOf(proposal);
         }
     }
 
-    /** Offers the proposals to the core, and returns how many it has accepted. Others wait for {@link #retry}. */
-    int offerTo(Predicate<Message> core) {
-        int accepted = 0;
-        for (Waiting next = fresh.poll(); next != null; next = fresh.poll()) {
-            if (core.test(next.message())) {
-                bytes -= HeapShare.bytesOf(next.message());
-                accepted++;
-            } else {
-                refused.add(next);
-            }
-        }
-        return accepted;
+    boolean isEmpty() {
+        return waiting.isEmpty();
     }
 
-    /** Lets refused proposals be offered again, and drops those for which no client waits any more. */
-    void retry(long nowNanos) {
-        while (!refused.isEmpty()) {
-            fresh.addFirst(refused.removeLast());
+    /** Gives the core all proposals that have not timed out, and returns their number. */
+    int drainTo(Consumer<Message> core, long nowNanos) {
+        expire(nowNanos);
+        int count = waiting.size();
+        while (!waiting.isEmpty()) {
+            core.accept(take());
         }
-        while (!fresh.isEmpty() && fresh.getFirst().deadlineNanos() - nowNanos <= 0) {
-            bytes -= HeapShare.bytesOf(fresh.remove().message());
+        return count;
+    }
+
+    /** Drops the proposals for which no client waits any more. */
+    void expire(long nowNanos) {
+        while (!waiting.isEmpty() && waiting.getFirst().deadlineNanos() - nowNanos <= 0) {
+            take();
         }
+    }
+
+    private Message take() {
+        Message proposal = waiting.remove().message();
+        bytes -= HeapShare.bytesOf(proposal);
+        return proposal;
     }
 }

@@ -167,6 +167,10 @@ public final class Proposals implements Proposer {
             if (isSettled(next)) {
                 continue;
             }
+            if (next.deadlineNanos - nowNanos <= 0) {
+                fail(next.id, EtcdError.DEADLINE_EXCEEDED);
+                continue;
+            }
             if (next.completion.isAbandoned()) {
                 fail(next.id, EtcdError.REQUEST_CANCELED);
                 continue;

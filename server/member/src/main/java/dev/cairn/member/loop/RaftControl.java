@@ -142,15 +142,28 @@ public final class RaftControl implements RaftGroup, ChangeListener {
     }
 
     /**
-     * Processes the pending requests. Raft loop only.
+     * Processes the pending queries and transfers. Raft loop only.
      *
      * @param leader the leader known to the core, or 0
-     * @param mayPropose whether the log and the store keep up; otherwise changes wait in the queue, as they do without
-     *     a leader
      */
-    int doWork(RaftNode raft, long leader, long appliedIndex, boolean mayPropose) {
-        int proposed = mayPropose ? propose(raft, leader) : 0;
-        return proposed + reportStatus(raft, appliedIndex) + transfer(raft, leader);
+    int doWork(RaftNode raft, long leader, long appliedIndex) {
+        return reportStatus(raft, appliedIndex) + transfer(raft, leader);
+    }
+
+    /** Takes the next configuration change to propose; null when none is still wanted. Raft loop only. */
+    @Nullable
+    ConfChange takeChange(long nowNanos) {
+        Change next;
+        while ((next = newChanges.poll()) != null) {
+            if (next.deadlineNanos - nowNanos <= 0) {
+                fail(next, EtcdError.TIMEOUT);
+            } else if (next.completion.isAbandoned()) {
+                fail(next, EtcdError.REQUEST_CANCELED);
+            } else if (changes.containsKey(next.change.id())) {
+                return next.change;
+            }
+        }
+        return null;
     }
 
     /** Completes the request for a configuration change that the core has now applied. Raft loop only. */
@@ -206,19 +219,6 @@ public final class RaftControl implements RaftGroup, ChangeListener {
         queries.clear();
         transfers.forEach(transfer -> transfer.completion.fail(EtcdError.STOPPED));
         transfers.clear();
-    }
-
-    private int propose(RaftNode raft, long leader) {
-        int work = 0;
-        Change next;
-        // Without a leader, changes stay in the queue until they time out.
-        while (leader != 0 && (next = newChanges.poll()) != null) {
-            work++;
-            if (changes.containsKey(next.change.id())) {
-                raft.proposeConfChange(next.change);
-            }
-        }
-        return work;
     }
 
     private int reportStatus(RaftNode raft, long appliedIndex) {

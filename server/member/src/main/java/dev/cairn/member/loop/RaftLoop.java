@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
  * disk delays only {@link LogLoop} and its responses. (A member that is alone in its cluster has no peers that need
  * heartbeats, and runs all three loops on one thread.)
  *
- * <p>Without a leader, proposals stay in their queue, and fail there when they time out.
+ * <p><b>Proposals</b> of clients, of other members and of membership changes follow one rule: they stay in their queue
+ * until the core accepts proposals, and time out there. Whether one is still wanted is checked as it is given to the
+ * core, which happens once. So a proposal that is valid only while this member leads is never forwarded.
  *
  * <p><b>Back-pressure.</b> A slow log or store slows this loop, but never ends the member. While either does not keep
  * up, proposals wait, and the loop takes no entries from the leader, which repeats them or sends a snapshot. If
@@ -91,11 +93,6 @@ public final class RaftLoop implements Duty {
     /** The last append response that was sent to a leader. */
     private @Nullable Message lastAcknowledgement;
 
-    /** Proposals that the core has refused. They are repeated with the next tick or the next leader. */
-    private List<ByteString> refusedProposals = List.of();
-
-    private boolean mayRetryRefused;
-
     /**
      * @param storage the log in memory, which the core reads and only this loop writes
      * @param tickMillis the length of a tick
@@ -145,8 +142,8 @@ public final class RaftLoop implements Duty {
     @Override
     public int doWork(long nowNanos) {
         int work = takeAnswers(nowNanos) + takeMessages(nowNanos) + tick(nowNanos);
-        work += proposeForwarded() + propose(nowNanos) + read(nowNanos);
-        work += parts.control().doWork(raft, softState.leader(), parts.apply().appliedIndex(), !isBehind());
+        work += propose(nowNanos) + read(nowNanos);
+        work += parts.control().doWork(raft, softState.leader(), parts.apply().appliedIndex());
         while (raft.hasReady()) {
             distribute(raft.ready(), nowNanos);
             work++;
@@ -243,7 +240,7 @@ public final class RaftLoop implements Duty {
             work++;
             if (message.type() == MessageType.PROP) {
                 forwarded.add(message, nowNanos);
-                proposeForwarded();
+                proposeForwarded(nowNanos);
             } else if (hasRoomFor(message)) {
                 raft.step(message);
             }
@@ -288,49 +285,47 @@ public final class RaftLoop implements Duty {
         if (ticking) {
             raft.tick();
         }
-        retryProposals(nowNanos);
+        forwarded.expire(nowNanos);
         parts.proposals().expire(nowNanos);
         parts.reads().expire(nowNanos);
         parts.control().expire(nowNanos);
         return 1;
     }
 
-    private void retryProposals(long nowNanos) {
-        mayRetryRefused = true;
-        forwarded.retry(nowNanos);
-    }
-
+    /** A new role must be published first, because that is how proposers learn that a leadership has ended. */
     private boolean mayPropose() {
-        return softState.leader() != 0 && !isBehind();
+        return raft.acceptsProposals() && !isBehind() && raft.softState().equals(softState);
     }
 
-    private int proposeForwarded() {
-        return mayPropose() ? forwarded.offerTo(proposal -> raft.step(proposal) == StepOutcome.ACCEPTED) : 0;
+    private int proposeForwarded(long nowNanos) {
+        // The core drops only malformed ones, as etcd's does.
+        return !forwarded.isEmpty() && mayPropose() ? forwarded.drainTo(raft::step, nowNanos) : 0;
     }
 
     private int propose(long nowNanos) {
         if (!mayPropose()) {
             return 0;
         }
-        int work = 0;
-        if (!refusedProposals.isEmpty()) {
-            if (!mayRetryRefused || raft.propose(refusedProposals) != StepOutcome.ACCEPTED) {
-                mayRetryRefused = false;
-                return 0;
-            }
-            work = refusedProposals.size();
-            refusedProposals = List.of();
+        int work = proposeForwarded(nowNanos);
+        ConfChange change;
+        while ((change = parts.control().takeChange(nowNanos)) != null) {
+            requireAccepted(raft.proposeConfChange(change));
+            work++;
         }
         if (!parts.proposals().hasQueued()) {
             return work;
         }
         List<ByteString> batch = parts.proposals().take(ROUND_PROPOSALS_MAX, ROUND_BYTES_MAX, nowNanos);
-        if (!batch.isEmpty() && raft.propose(batch) != StepOutcome.ACCEPTED) {
-            // Leadership is being transferred. The proposals wait here, as they would without a leader.
-            refusedProposals = batch;
-            mayRetryRefused = false;
+        if (!batch.isEmpty()) {
+            requireAccepted(raft.propose(batch));
         }
         return work + batch.size();
+    }
+
+    private static void requireAccepted(StepOutcome outcome) {
+        if (outcome != StepOutcome.ACCEPTED) {
+            throw new IllegalStateException("a core that accepts proposals has refused one: " + outcome);
+        }
     }
 
     private int read(long nowNanos) {
@@ -431,7 +426,6 @@ public final class RaftLoop implements Duty {
         parts.status().leader(next.leader());
         publishSolo();
         if (leaderChanged) {
-            retryProposals(nowNanos);
             parts.reads().leaderChanged();
         }
         parts.roles()

@@ -3,6 +3,11 @@ package dev.cairn.member.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
@@ -18,11 +23,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: a proposal of another member survives a change of leader, exactly once and within bounds. Method: run the real
- * loops of one member by hand. The test plays the other voter.
+ * Goal: a proposal survives a change of leader, exactly once, within bounds, and only if it is still wanted. Method: run
+ * the real loops of one member by hand. The test plays the other voter.
  */
 @Timeout(60)
-class ForwardedProposalsTest {
+class WaitingProposalsTest {
     private static final long MEMBER = MemberLoops.ID;
     private static final long OTHER = 9;
     private static final long TERM = 2;
@@ -33,6 +38,7 @@ class ForwardedProposalsTest {
     private Path directory;
 
     private final List<Message> sent = new ArrayList<>();
+    private final List<EtcdError> errors = new ArrayList<>();
     private long now = System.nanoTime();
     private MemberLoops member;
 
@@ -126,11 +132,83 @@ class ForwardedProposalsTest {
         assertThat(sentIn(MessageType.PROP).size()).isEqualTo(count);
     }
 
-    /** The member is elected, and is asked to hand over to the other one. */
-    private void beginTransfer() throws IOException {
+    @Test
+    void shouldNotForwardALeadersOwnProposalAfterATransfer() throws IOException {
+        beginTransfer();
+        proposeAsLeader();
+        settle();
+
+        receive(fromOther(MessageType.HEARTBEAT, TERM + 2));
+        assertThat(sentIn(MessageType.PROP)).isEmpty();
+        assertThat(errors).containsExactly(EtcdError.REQUEST_CANCELED);
+    }
+
+    @Test
+    void shouldNotForwardALeadersOwnProposalInTheRoundThatDeposesIt() throws IOException {
+        elect();
+        proposeAsLeader();
+
+        receive(fromOther(MessageType.HEARTBEAT, TERM + 2));
+        assertThat(sentIn(MessageType.PROP)).isEmpty();
+        assertThat(errors).containsExactly(EtcdError.REQUEST_CANCELED);
+    }
+
+    @Test
+    void shouldNotProposeARequestThatHasTimedOutDuringATransfer() throws IOException {
+        beginTransfer();
+        member.proposals.propose(InternalRaftRequest.newBuilder(), Completion.of(applied -> {}, errors::add));
+        settle();
+        now = System.nanoTime();
+        tick(TIMEOUT_TICKS + 1);
+        assertThat(errors).hasSize(1);
+
+        receive(fromOther(MessageType.HEARTBEAT, TERM + 2));
+        assertThat(sentIn(MessageType.PROP)).isEmpty();
+    }
+
+    @Test
+    void shouldPassAMembershipChangeToTheSuccessorAfterATransfer() throws IOException {
+        beginTransfer();
+        member.control.change(
+                ConfChangeType.ADD_LEARNER_NODE,
+                11,
+                MemberLoops.member(11, true),
+                Completion.of(members -> {}, errors::add));
+        settle();
+
+        receive(fromOther(MessageType.HEARTBEAT, TERM + 2));
+        assertThat(sentIn(MessageType.PROP)).hasSize(1);
+    }
+
+    /** Proposes a request that is valid only while the member leads, like the revocation of an expired lease. */
+    private void proposeAsLeader() {
+        member.proposals.propose(InternalRaftRequest.newBuilder(), new Completion<>() {
+            @Override
+            public void complete(MessageLite applied) {
+                throw new AssertionError("applied");
+            }
+
+            @Override
+            public void fail(EtcdError error) {
+                errors.add(error);
+            }
+
+            @Override
+            public boolean isAbandoned() {
+                return member.status.leader() != MEMBER;
+            }
+        });
+    }
+
+    private void elect() throws IOException {
         receive(fromOther(MessageType.TIMEOUT_NOW, TERM));
         receive(fromOther(MessageType.VOTE_RESP, TERM + 1));
         assertThat(member.status.leader()).isEqualTo(MEMBER);
+    }
+
+    /** The member is elected, and is asked to hand over to the other one. */
+    private void beginTransfer() throws IOException {
+        elect();
         receive(fromOther(MessageType.TRANSFER_LEADER, TERM + 1));
     }
 
