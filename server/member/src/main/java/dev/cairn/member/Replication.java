@@ -157,7 +157,7 @@ public final class Replication {
         metrics.register("proposals", proposals.queue());
         metrics.register("large-proposals", proposals.largeQueue());
         metrics.register("member-changes", control.queue());
-        metrics.register("linearizable-reads", reads.queue());
+        metrics.register("linearizable-reads", reads);
         metrics.register("raft-messages", inbox.queue());
         metrics.register("log-appends", log.queue());
     }

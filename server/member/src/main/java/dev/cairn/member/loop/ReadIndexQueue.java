@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,11 +26,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Any thread may add a read; all other work is done by the Raft loop. A round without a response is repeated every
  * 500 ms, because its messages may be lost. Each repetition has a new context, because earlier releases of etcd and
- * Cairn lead unsafely when they get one context twice. Bounded: reads that exceed the bound fail with TOO_MANY_REQUESTS.
+ * Cairn lead unsafely when they get one context twice.
+ *
+ * <p>At most {@value #HELD_MAX} reads are held, whether they wait for a round or for the apply loop; more fail with
+ * TOO_MANY_REQUESTS. No read is held for longer than the timeout and one tick.
  */
-public final class ReadIndexQueue implements ReadGate {
+public final class ReadIndexQueue implements ReadGate, QueueView {
     private static final Logger LOG = LoggerFactory.getLogger(ReadIndexQueue.class);
-    private static final int QUEUED_MAX = 20_000;
+    private static final int HELD_MAX = 20_000;
     private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -44,6 +48,8 @@ public final class ReadIndexQueue implements ReadGate {
     private final ReadIndexListener listener;
     private final Mailbox<Waiting> queue;
     private final ArrayDeque<Granted> granted = new ArrayDeque<>();
+    private final AtomicInteger held = new AtomicInteger();
+
     /**
      * Reads waiting for the current ReadIndex round. Written by the Raft loop only. While it is non-empty, new reads
      * need not wake the loop.
@@ -77,7 +83,7 @@ public final class ReadIndexQueue implements ReadGate {
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         this.readExecutor = readExecutor;
         this.listener = listener;
-        this.queue = new Mailbox<>(QUEUED_MAX, Long.MAX_VALUE, waiting -> 1, () -> wakeForRound(wake));
+        this.queue = new Mailbox<>(HELD_MAX, Long.MAX_VALUE, waiting -> 1, () -> wakeForRound(wake));
     }
 
     /**
@@ -102,11 +108,14 @@ public final class ReadIndexQueue implements ReadGate {
     /** Like {@link #await}, but also the only member asks its Raft loop. So this read shows that the loop runs. */
     public void awaitRound(Completion<Long> completion) {
         Waiting waiting = new Waiting(completion, clock.nanos() + timeoutNanos, readExecutor.get());
+        if (held.incrementAndGet() > HELD_MAX) {
+            fail(List.of(waiting), EtcdError.TOO_MANY_REQUESTS);
+            return;
+        }
+        queue.put(waiting);
         // The flag is read after the read was added, so either this thread or the one that stops fails it.
-        if (!queue.offer(waiting)) {
-            completion.fail(EtcdError.TOO_MANY_REQUESTS);
-        } else if (stopped && queue.withdraw(waiting)) {
-            completion.fail(EtcdError.STOPPED);
+        if (stopped && queue.withdraw(waiting)) {
+            fail(List.of(waiting), EtcdError.STOPPED);
         }
     }
 
@@ -152,7 +161,7 @@ public final class ReadIndexQueue implements ReadGate {
     }
 
     /** Hands each read to its executor. Consecutive reads with the same executor form one task. */
-    private static void answer(Granted due) {
+    private void answer(Granted due) {
         List<Waiting> batch = due.batch();
         for (int from = 0; from < batch.size(); ) {
             Executor executor = batch.get(from).executor();
@@ -164,6 +173,7 @@ public final class ReadIndexQueue implements ReadGate {
             try {
                 executor.execute(
                         () -> together.forEach(waiting -> waiting.completion().complete(due.index())));
+                held.addAndGet(-together.size());
             } catch (RejectedExecutionException e) {
                 // The executor is full, or has ended together with the connections that it served.
                 fail(together, EtcdError.TOO_MANY_REQUESTS);
@@ -199,16 +209,14 @@ public final class ReadIndexQueue implements ReadGate {
             fail(inRound, EtcdError.TIMEOUT);
             inRound = List.of();
         }
-        Granted oldest = granted.peek();
-        if (oldest != null && oldest.batch().get(0).deadlineNanos() - nowNanos <= 0) {
-            granted.remove();
-            fail(oldest.batch(), EtcdError.TIMEOUT);
+        while (!granted.isEmpty() && granted.element().batch().get(0).deadlineNanos() - nowNanos <= 0) {
+            fail(granted.remove().batch(), EtcdError.TIMEOUT);
         }
         // Queued reads also time out: no round starts while there is no leader or the current round is unanswered.
         Waiting first = queue.peek();
         while (first != null && first.deadlineNanos() - nowNanos <= 0) {
             if (queue.withdraw(first)) {
-                first.completion().fail(EtcdError.TIMEOUT);
+                fail(List.of(first), EtcdError.TIMEOUT);
             }
             first = queue.peek();
         }
@@ -238,12 +246,28 @@ public final class ReadIndexQueue implements ReadGate {
         return batch;
     }
 
-    private static void fail(List<Waiting> batch, EtcdError error) {
+    private void fail(List<Waiting> batch, EtcdError error) {
+        held.addAndGet(-batch.size());
         batch.forEach(waiting -> waiting.completion().fail(error));
     }
 
-    /** The fill level of the queue. */
-    public QueueView queue() {
-        return queue;
+    @Override
+    public int size() {
+        return Math.min(held.get(), HELD_MAX);
+    }
+
+    @Override
+    public int sizeMax() {
+        return HELD_MAX;
+    }
+
+    @Override
+    public long bytes() {
+        return size();
+    }
+
+    @Override
+    public long bytesMax() {
+        return Long.MAX_VALUE;
     }
 }

@@ -141,6 +141,22 @@ class ReadIndexQueueTest {
     }
 
     @Test
+    void shouldCountGrantedReadsTowardsTheBoundAndExpireThemAll() {
+        for (int round = 0; round < 100; round++) {
+            await(QUEUED_MAX / 100);
+            reads.granted(ask(), 10);
+        }
+        await(1);
+        assertThat(errors).containsExactly(EtcdError.TOO_MANY_REQUESTS);
+
+        errors.clear();
+        reads.expire(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS));
+        assertThat(errors).hasSize(QUEUED_MAX).containsOnly(EtcdError.TIMEOUT);
+        await(1);
+        assertThat(errors).as("there is room again").hasSize(QUEUED_MAX);
+    }
+
+    @Test
     void shouldFailPendingReadsWhenStopped() {
         await(1);
         reads.granted(ask(), 10);
