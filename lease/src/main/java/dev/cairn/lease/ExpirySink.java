@@ -38,14 +38,6 @@ public interface ExpirySink {
     }
 
     /**
-     * Whether a quorum has confirmed this member's leadership in a round that started at {@code nanos} or later. If
-     * not, starts a round without waiting for it. Called by any thread, without the lock.
-     */
-    default boolean isConfirmedSince(long nanos) {
-        return true;
-    }
-
-    /**
      * Requests that the lease's remaining TTL be persisted. Called only if checkpoints are enabled.
      *
      * @return false when the sink is full; the lessor then offers the checkpoint again at its next scan

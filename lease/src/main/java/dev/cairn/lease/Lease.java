@@ -39,8 +39,14 @@ final class Lease {
     /** When a checkpoint is due. Guarded by the lessor's lock. */
     long checkpointAtNanos = NEVER;
 
-    /** The tick under which the wheel holds the lease. Written under the lessor's lock. */
-    volatile long filedTick;
+    /** Whether a checkpoint was proposed in this term and not cleared since. Written under the lessor's lock. */
+    volatile boolean checkpointOffered;
+
+    /** Whether the expiry includes a delay of the promotion. Written under the lessor's lock. */
+    volatile boolean spread;
+
+    /** The tick under which the wheel holds the lease. Guarded by the lessor's lock. */
+    long filedTick;
 
     /** Neighbours in the wheel's slot, null when the lease is in no slot. Guarded by the lessor's lock. */
     @Nullable
@@ -67,6 +73,11 @@ final class Lease {
         return checkpoint > 0 ? checkpoint : ttlSeconds;
     }
 
+    /** Whether a new primary might give the lease less than its full TTL. */
+    boolean hasCheckpoint() {
+        return checkpointOffered || checkpointSeconds > 0;
+    }
+
     /** The time at which the lease expires or expired. */
     long expiry() {
         long expiry = expiryNanos;
@@ -83,14 +94,14 @@ final class Lease {
         expiryNanos = nanos;
     }
 
-    /** Changes the expiry; returns false when the lease has expired. */
+    /** Postpones the expiry unless it is later already; returns false when the lease has expired. */
     boolean renew(long nowNanos, long newExpiryNanos) {
         for (; ; ) {
             long expiry = expiryNanos;
             if (expiry <= nowNanos) {
                 return false;
             }
-            if (EXPIRY.compareAndSet(this, expiry, newExpiryNanos)) {
+            if (expiry >= newExpiryNanos || EXPIRY.compareAndSet(this, expiry, newExpiryNanos)) {
                 return true;
             }
         }

@@ -31,9 +31,8 @@ import org.jspecify.annotations.Nullable;
  * again and discards the times. An expired lease still exists: it can no longer be renewed, but its keys are deleted
  * only when a proposed revocation is applied, on all members alike.
  *
- * <p>Answers that depend on the primary's memory are given only while the member is certain to be the leader
- * ({@link Leadership}). Otherwise it answers like a secondary: the caller then asks the leader, and asks here again if
- * this member is still the leader.
+ * <p>A primary cannot know that a successor has been elected. The caller of {@link #renew} must make sure that none was
+ * elected longer ago than the extension, which the successor adds. So no renewal shortens that extension.
  *
  * <h2>Threads</h2>
  *
@@ -42,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  *       except for the keys that the store attaches while it scans them.
  *   <li>One thread runs {@link #doWork}, the expiry duty.
  *   <li>Any thread may renew and query. A renewal takes no lock: it changes the expiry in the lease, and the wheel
- *       notices when the lease's old slot is due. Only a renewal that brings the expiry forward, after a promotion that
- *       extended it, files the lease again.
+ *       notices when the lease's old slot is due. It takes the lock only if a promotion has
+ *       spread the lease, or if the lease has a checkpoint.
  *   <li>Any thread may promote and demote, in the order of the member's role changes. Both visit every lease with the
  *       lock held, which blocks grants and revocations.
  * </ul>
@@ -135,7 +134,10 @@ public final class Lessor implements LeaseAttachments {
      */
     private volatile @Nullable ExpiryWheel wheel;
 
-    private Leadership leadership;
+    /** The time of the last promotion plus its extension. Guarded by the lock. */
+    private long extendedToNanos;
+
+    private BooleanSupplier leads = () -> true;
     private final LongSupplier skippedNanos;
 
     /** Confined to the expiry duty. */
@@ -167,7 +169,6 @@ public final class Lessor implements LeaseAttachments {
         this.sink = sink;
         this.meter = meter;
         this.originNanos = nowNanos;
-        this.leadership = new Leadership(() -> true, Long.MAX_VALUE, sink);
     }
 
     /**
@@ -175,10 +176,9 @@ public final class Lessor implements LeaseAttachments {
      * member is the leader.
      *
      * @param leads whether this member leads, as far as it knows, in the term for which it was promoted
-     * @param pauseNanosMax how long the process may be paused without missing an election
      */
-    public void setRoleSource(BooleanSupplier leads, long pauseNanosMax) {
-        leadership = new Leadership(leads, pauseNanosMax, sink);
+    public void setRoleSource(BooleanSupplier leads) {
+        this.leads = leads;
     }
 
     // Called by the apply loop.
@@ -277,6 +277,7 @@ public final class Lessor implements LeaseAttachments {
         lease.checkpointSeconds = Math.max(0, remainingTtlSeconds);
         tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, lease.ttlSeconds, lease.checkpointSeconds));
         synchronized (lock) {
+            lease.checkpointOffered &= lease.checkpointSeconds > 0;
             ExpiryWheel wheel = this.wheel;
             if (wheel != null && !lease.isExpired(elapsed(nowNanos))) {
                 planCheckpoint(lease, elapsed(nowNanos));
@@ -328,22 +329,21 @@ public final class Lessor implements LeaseAttachments {
     /**
      * Makes the lessor primary, or starts a new term if it already is.
      *
-     * @param extendNanos by how much every lease is extended, to cover the election that has just ended
+     * @param extendNanos by how much every lease is extended, to cover the renewals of a predecessor that still leads
      */
     public void promote(long nowNanos, long extendNanos) {
         long now = elapsed(nowNanos);
-        leadership.begin(nowNanos);
         synchronized (lock) {
+            extendedToNanos = saturatedAdd(now, extendNanos);
             // All leases move to the new wheel from that of the previous term, if there is one.
             ExpiryWheel fresh = new ExpiryWheel(now);
             Spread spread = leases.size() < SPREAD_FROM_LEASES ? null : Spread.of(leases.values());
             for (Lease lease : leases.values()) {
                 long seconds = lease.secondsToLive();
-                long expiry = later(now, seconds);
-                if (spread != null) {
-                    expiry = saturatedAdd(expiry, spread.delayNanos(seconds));
-                }
-                lease.setExpiry(saturatedAdd(expiry, extendNanos));
+                long delay = spread == null ? 0 : spread.delayNanos(seconds);
+                lease.setExpiry(saturatedAdd(later(extendedToNanos, seconds), delay));
+                lease.spread = delay > 0;
+                lease.checkpointOffered = false;
                 planCheckpoint(lease, now);
                 file(fresh, lease);
             }
@@ -364,22 +364,14 @@ public final class Lessor implements LeaseAttachments {
 
     /** Whether this lessor is primary, as far as it knows. Thread-safe. */
     public boolean isPrimary() {
-        return wheel != null && leadership.isAssumed();
-    }
-
-    /**
-     * Whether this lessor is certain to be primary. If it is not certain, it requests a confirmation without waiting.
-     * Thread-safe.
-     */
-    public boolean isCertainlyPrimary(long nowNanos) {
-        return wheel != null && leadership.isCertain(nowNanos);
+        return wheel != null && leads.getAsBoolean();
     }
 
     // Called by any thread.
 
     /** Renews a lease for its granted TTL. */
     public Renewal renew(long id, long nowNanos) {
-        if (!isCertainlyPrimary(nowNanos)) {
+        if (!isPrimary()) {
             return Renewal.NOT_PRIMARY;
         }
         Lease lease = leases.get(id);
@@ -391,22 +383,16 @@ public final class Lessor implements LeaseAttachments {
             return Renewal.EXPIRED;
         }
         FailPoint.BEFORE_CHECKPOINT_IN_LEASE_RENEW.hit();
-        if (options.checkpointIntervalSeconds() > 0 && lease.checkpointSeconds > 0) {
-            return Renewal.CHECKPOINTED;
+        if (lease.spread) {
+            endSpread(lease, now);
         }
-        long expiry = later(now, lease.ttlSeconds);
-        if (!lease.renew(now, expiry)) {
+        if (!lease.renew(now, later(now, lease.ttlSeconds))) {
             return Renewal.EXPIRED;
         }
-        // The expiry is written before filedTick is read; the expiry duty files the lease before it reads the expiry.
-        // So at least one of the two notices that the lease is filed too late in the wheel.
-        if (ExpiryWheel.tickNotBefore(expiry) < lease.filedTick) {
-            synchronized (lock) {
-                ExpiryWheel wheel = this.wheel;
-                if (wheel != null && leases.get(id) == lease) {
-                    file(wheel, lease);
-                }
-            }
+        // The expiry is written before this check; the expiry duty marks its offer before it reads the expiry. So no
+        // checkpoint with the old expiry follows an acknowledged renewal.
+        if (lease.hasCheckpoint() && postponeCheckpoint(lease, now)) {
+            return Renewal.CHECKPOINTED;
         }
         // Checked last: if the lease was revoked in the meantime, here or by another leader, the renewal has no effect.
         if (!isPrimary()) {
@@ -417,6 +403,29 @@ public final class Lessor implements LeaseAttachments {
         }
         meter.onRenew();
         return new Renewal(Renewal.State.RENEWED, lease.ttlSeconds);
+    }
+
+    /** The first renewal after a promotion takes back the delay by which the lease was spread. */
+    private void endSpread(Lease lease, long now) {
+        synchronized (lock) {
+            ExpiryWheel wheel = this.wheel;
+            if (wheel != null && lease.spread && leases.get(lease.id) == lease && !lease.isExpired(now)) {
+                lease.setExpiry(later(Math.max(now, extendedToNanos), lease.ttlSeconds));
+                lease.spread = false;
+                file(wheel, lease);
+            }
+        }
+    }
+
+    /**
+     * Returns whether a checkpoint has to be cleared. If so, it is already proposed, and the next one is not due for a
+     * whole interval, so the proposal that clears it is the last.
+     */
+    private boolean postponeCheckpoint(Lease lease, long now) {
+        synchronized (lock) {
+            planCheckpoint(lease, now);
+            return lease.hasCheckpoint();
+        }
     }
 
     /**
@@ -447,7 +456,7 @@ public final class Lessor implements LeaseAttachments {
                 ? TimeToLive.UNKNOWN
                 : new TimeToLive((lease.expiry() - elapsed(nowNanos)) / SECOND, lease.ttlSeconds);
         // Checked last: an expiry is meaningless if the lessor ceased to be primary before it was read.
-        if (!isCertainlyPrimary(nowNanos)) {
+        if (!isPrimary()) {
             throw new LeaseException(LeaseException.Reason.NOT_PRIMARY);
         }
         return timeToLive;
@@ -568,7 +577,6 @@ public final class Lessor implements LeaseAttachments {
         if (wheel == null) {
             return 0;
         }
-        leadership.tick(nowNanos);
         if (now < nextScanNanos && !hasRoomForBacklog(nowNanos)) {
             return 0;
         }
@@ -643,13 +651,17 @@ public final class Lessor implements LeaseAttachments {
         }
 
         private void offerCheckpoint(Lease lease) {
+            boolean offeredBefore = lease.checkpointOffered;
+            lease.checkpointOffered = true;
             long remaining = (lease.expiry() - now + SECOND - 1) / SECOND;
-            if (remaining < lease.ttlSeconds) {
-                if (checkpoints >= CHECKPOINTS_PER_SCAN || !sink.checkpoint(lease.id, remaining)) {
-                    lease.checkpointAtNanos = nextScanNanos;
-                    return;
-                }
+            if (remaining >= lease.ttlSeconds) {
+                lease.checkpointOffered = offeredBefore;
+            } else if (checkpoints < CHECKPOINTS_PER_SCAN && sink.checkpoint(lease.id, remaining)) {
                 checkpoints++;
+            } else {
+                lease.checkpointOffered = offeredBefore;
+                lease.checkpointAtNanos = nextScanNanos;
+                return;
             }
             // In case the proposal is lost. Applying the checkpoint plans the next one.
             lease.checkpointAtNanos = later(now, options.checkpointIntervalSeconds());
@@ -658,12 +670,7 @@ public final class Lessor implements LeaseAttachments {
 
     /** Files the lease under the earlier of its expiry and its checkpoint. Lock held. */
     private static void file(ExpiryWheel wheel, Lease lease) {
-        long expiry;
-        do {
-            expiry = lease.expiry();
-            wheel.file(lease, ExpiryWheel.tickNotBefore(Math.min(expiry, lease.checkpointAtNanos)));
-            // A concurrent renewal may have brought the expiry forward, but found the old tick early enough.
-        } while (lease.expiry() < expiry);
+        wheel.file(lease, ExpiryWheel.tickNotBefore(Math.min(lease.expiry(), lease.checkpointAtNanos)));
     }
 
     /** Plans the next checkpoint if the lease has longer to live than the checkpoint interval. Lock held. */

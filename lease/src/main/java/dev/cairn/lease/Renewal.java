@@ -25,8 +25,9 @@ public record Renewal(State state, long ttlSeconds) {
         CHECKPOINTED,
     }
 
+    public static final Renewal NOT_PRIMARY = new Renewal(State.NOT_PRIMARY, 0);
+
     static final Renewal UNKNOWN = new Renewal(State.UNKNOWN, 0);
-    static final Renewal NOT_PRIMARY = new Renewal(State.NOT_PRIMARY, 0);
     static final Renewal EXPIRED = new Renewal(State.EXPIRED, 0);
     static final Renewal CHECKPOINTED = new Renewal(State.CHECKPOINTED, 0);
 }

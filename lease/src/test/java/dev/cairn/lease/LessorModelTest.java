@@ -109,8 +109,8 @@ class LessorModelTest {
                     } else if (lease.offered || lease.expiry - now <= 0) {
                         expected = Renewal.State.EXPIRED;
                     } else {
-                        expected = Renewal.State.RENEWED;
-                        lease.expiry = now + SECONDS.toNanos(lease.ttl);
+                        expected = lease.remaining > 0 ? Renewal.State.CHECKPOINTED : Renewal.State.RENEWED;
+                        lease.expiry = now + Math.max(lease.expiry - now, SECONDS.toNanos(lease.ttl));
                     }
                     assertThat(lessor.renew(id, now).state()).isEqualTo(expected);
                 }

@@ -55,14 +55,12 @@ class LessorTest {
         lessor.grant(2, 60, at(0));
         // The role is checked when the renewal begins and again before it is answered.
         AtomicInteger roleChecks = new AtomicInteger(Integer.MIN_VALUE);
-        lessor.setRoleSource(
-                () -> {
-                    if (roleChecks.incrementAndGet() == 2) {
-                        revoke(1);
-                    }
-                    return true;
-                },
-                Long.MAX_VALUE);
+        lessor.setRoleSource(() -> {
+            if (roleChecks.incrementAndGet() == 2) {
+                revoke(1);
+            }
+            return true;
+        });
         lessor.promote(at(0), 0);
         lessor.doWork(at(0));
         roleChecks.set(0);
@@ -232,9 +230,9 @@ class LessorTest {
         assertThat(lessor.timeToLive(1, at(1000))).isEqualTo(new TimeToLive(61, 60));
         assertThat(lessor.timeToLive(1, at(1000) + 1)).isEqualTo(new TimeToLive(60, 60));
         assertThat(lessor.timeToLive(9, at(1000))).isEqualTo(new TimeToLive(-1, 0));
-        // A renewal gives the lease its TTL without the extension.
+        // A renewal leaves the lease its extension.
         assertThat(lessor.renew(1, at(1000))).isEqualTo(new Renewal(Renewal.State.RENEWED, 60));
-        assertThat(lessor.timeToLive(1, at(1000))).isEqualTo(new TimeToLive(60, 60));
+        assertThat(lessor.timeToLive(1, at(1000))).isEqualTo(new TimeToLive(61, 60));
         assertThat(lessor.renew(9, at(1000))).isEqualTo(new Renewal(Renewal.State.UNKNOWN, 0));
 
         lessor.demote();
@@ -324,15 +322,6 @@ class LessorTest {
         // Promotion starts a new term, in which no lease is marked as expired.
         lessor.promote(at(7), 0);
         assertThat(lessor.renew(1, at(7)).state()).isEqualTo(Renewal.State.RENEWED);
-    }
-
-    @Test
-    void shouldExpireOnTimeAfterRenewalThatShortens() throws LeaseException {
-        lessor.grant(1, 5, at(0));
-        lessor.promote(at(0), SECONDS.toNanos(1000));
-        assertThat(lessor.timeToLive(1, at(0)).remainingSeconds()).isEqualTo(1005);
-        lessor.renew(1, at(0));
-        assertThat(firstOffer(0, 5)).isBetween(5000L, 6000L);
     }
 
     @Test
@@ -589,9 +578,6 @@ class LessorTest {
         lessor.grant(1, 1000, at(0));
         run(lessor, 0, 900);
         assertThat(sink.checkpoints).isEmpty();
-        // A checkpoint from another member does not prevent renewals here.
-        lessor.checkpoint(1, 100, at(900));
-        assertThat(lessor.renew(1, at(900)).state()).isEqualTo(Renewal.State.RENEWED);
         lessor.checkpoint(77, 100, at(900));
         assertThat(lessor.exists(77)).isFalse();
     }

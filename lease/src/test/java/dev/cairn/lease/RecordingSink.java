@@ -3,7 +3,6 @@ package dev.cairn.lease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
-import java.util.function.LongPredicate;
 
 /** An expiry sink that records what it takes, and takes as much as the test allows. */
 final class RecordingSink implements ExpirySink {
@@ -12,7 +11,6 @@ final class RecordingSink implements ExpirySink {
     final List<Long> revocations = new ArrayList<>();
     final List<Checkpoint> checkpoints = new ArrayList<>();
     IntPredicate takesWhenHolding = held -> true;
-    LongPredicate confirmedSince = nanos -> true;
     long roomAtNanos = Long.MAX_VALUE;
 
     @Override
@@ -28,11 +26,6 @@ final class RecordingSink implements ExpirySink {
     @Override
     public boolean checkpoint(long lease, long remainingTtlSeconds) {
         return takesWhenHolding.test(checkpoints.size()) && checkpoints.add(new Checkpoint(lease, remainingTtlSeconds));
-    }
-
-    @Override
-    public boolean isConfirmedSince(long nanos) {
-        return confirmedSince.test(nanos);
     }
 
     /** Returns and clears the recorded revocations. */

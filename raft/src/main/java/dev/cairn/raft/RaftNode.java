@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *   input    tick  step  propose  proposeConfChange  applyConfChange  readIndex  campaign  transferLeader
  *            forgetLeader  reportUnreachable  reportStopped  reportSnapshot
  *   output   hasReady  ready  advance
- *   inspect  status  softState  acceptsProposals  checkInvariants
+ *   inspect  status  softState  acceptsProposals  nextHeartbeat  confirmedHeartbeat  checkInvariants
  * </pre>
  *
  * <p>{@link RaftConfig#asyncStorageWrites} selects one of two modes. In synchronous mode, each {@link Ready} is
@@ -417,6 +417,19 @@ public final class RaftNode {
         return machine.role() instanceof LeaderRole leading
                 ? leading.acceptsProposals(machine)
                 : machine.leader() != Message.NONE && !config.disableProposalForwarding();
+    }
+
+    /** The number that the next heartbeat of this node will have. The numbers increase from 1, across terms. */
+    public long nextHeartbeat() {
+        return machine.heartbeats().next();
+    }
+
+    /**
+     * The number of the newest heartbeat to which a quorum has responded; 0 if there is none. When it was sent, no
+     * leader of a later term than this node's had been elected.
+     */
+    public long confirmedHeartbeat() {
+        return machine.heartbeats().confirmed();
     }
 
     /** The current status of the node. */

@@ -31,8 +31,6 @@ import java.util.concurrent.TimeUnit;
 final class LeaseScenario {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final long TTL_SECONDS = 2;
-
-    /** So long that no step of the clock counts as a pause of the process. */
     private static final long ELECTION_NANOS = 4 * SECOND;
 
     private final Schedule schedule;
@@ -48,7 +46,6 @@ final class LeaseScenario {
     private final Map<Long, Long> revokedNanos = new HashMap<>();
     private final List<Long> unsettled = new ArrayList<>();
     private volatile long nowNanos = SECOND;
-    private volatile boolean leads = true;
 
     LeaseScenario(Schedule schedule) {
         this.schedule = schedule;
@@ -56,14 +53,13 @@ final class LeaseScenario {
         house = new DutyThread(schedule.threads, "house", Explorer::report);
         expiry = new LeaseExpiry(
                 (request, completion) -> apply.execute(() -> revoke(request, completion)),
-                completion -> apply.execute(() -> completion.complete(0L)),
-                () -> leads,
+                () -> true,
                 this::promotedTerm,
                 house::wake,
                 () -> nowNanos,
                 lease -> {});
         lessor = new Lessor(store, new LessorOptions(1, 0), expiry, 0);
-        role = new LeaseRole(lessor, ELECTION_NANOS, house::wake);
+        role = new LeaseRole(lessor, ELECTION_NANOS, house::wake, () -> nowNanos);
     }
 
     void run() throws InterruptedException {
@@ -74,10 +70,6 @@ final class LeaseScenario {
         schedule.awaitIdle();
         advance(SECOND);
         advance(SECOND - 1);
-        if (!schedule.oneIn(4)) {
-            // With a recent confirmation, the first scan after the expiry proposes the revocation.
-            expiry.isConfirmedSince(nowNanos);
-        }
         schedule.awaitIdle();
 
         // The caller has read the clock just before the expiry.
@@ -92,7 +84,6 @@ final class LeaseScenario {
         if (elects) {
             // The Raft loop commits an entry of the new term after the revocations that it has taken.
             apply.execute(() -> {
-                leads = false;
                 role.stepDown();
                 lead(2);
             });
@@ -117,7 +108,6 @@ final class LeaseScenario {
     }
 
     private void lead(long term) {
-        leads = true;
         role.lead(term);
         apply.execute(() -> role.applied(term));
     }

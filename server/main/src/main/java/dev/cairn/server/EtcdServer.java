@@ -25,6 +25,7 @@ import dev.cairn.member.access.RootProposer;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.StartException;
@@ -35,7 +36,6 @@ import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.loop.LogPins;
 import dev.cairn.member.loop.LoopThreads;
-import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.loop.ReadIndexQueue;
 import dev.cairn.member.loop.StatusBoard;
@@ -462,8 +462,8 @@ public final class EtcdServer implements AutoCloseable {
         return core.leases().lessor();
     }
 
-    Proposals proposals() {
-        return core.replication().proposals();
+    LeaseRenewals renewals() {
+        return core.leases().renewals();
     }
 
     /** The timeout of a request. */

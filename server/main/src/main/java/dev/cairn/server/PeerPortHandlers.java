@@ -24,7 +24,7 @@ final class PeerPortHandlers {
                 () -> cluster.view().downgradeTarget() != null,
                 server.fullScans());
         LeaseForwarding leases =
-                new LeaseForwarding(server.lessor(), server.reads(), server.proposals(), server.requestLimit());
+                new LeaseForwarding(server.lessor(), server.reads(), server.renewals(), server.requestLimit());
         Router router = pages.router(leases, () -> versions(cluster));
         server.reports().addTo(router);
         PeerRepairs.addTo(router, server.replacements());

@@ -48,7 +48,7 @@ record StoreServices(ServerServiceDefinition kv, ServerServiceDefinition watch, 
                 new LeaseService(
                                 core.leases().lessor(),
                                 core.leases().renewals(),
-                                peers.leases(core.replication(), core.leases().lessor()),
+                                peers.leases(core.replication(), core.leases()),
                                 proposer,
                                 core.replication().reads(),
                                 core.stateMachine().admission(),

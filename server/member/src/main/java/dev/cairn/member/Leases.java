@@ -31,10 +31,11 @@ public final class Leases {
             MemberMeter meter,
             MemberEnvironment environment) {
         NanoClock clock = environment.clock();
+        long electionNanos = TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis());
+        RootProposer proposer = new RootProposer(replication.internalProposer(), users);
         LeaseExpiry expiry = new LeaseExpiry(
-                new RootProposer(replication.internalProposer(), users),
-                replication.reads(),
-                replication::isLeader,
+                proposer,
+                () -> replication.status().isConfirmedWithin(electionNanos),
                 this::promotedTerm,
                 environment::wakeHouse,
                 clock,
@@ -44,11 +45,16 @@ public final class Leases {
                 });
         lessor = new Lessor(store, options(config), expiry, meter, environment::skippedNanos, clock.nanos());
         lessor.restore();
-        role = new LeaseRole(
-                lessor, TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), environment::wakeHouse);
+        role = new LeaseRole(lessor, electionNanos, environment::wakeHouse, clock);
         store.setLeases(lessor);
         memory = LeaseMemory.ofHeap(lessor, config.heapBytes());
-        renewals = new LeaseRenewals(lessor, replication.status(), replication.reads(), clock);
+        renewals = new LeaseRenewals(
+                lessor,
+                // Half of the successor's extension, which leaves room for a successor with a shorter timeout.
+                then -> replication.reads().awaitConfirmedWithin(electionNanos / 2, then),
+                replication.reads(),
+                proposer,
+                clock);
     }
 
     private static LessorOptions options(ServerConfig config) {

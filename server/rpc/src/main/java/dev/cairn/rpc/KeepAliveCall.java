@@ -2,7 +2,6 @@ package dev.cairn.rpc;
 
 import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoints;
-import dev.cairn.lease.Lessor;
 import dev.cairn.lease.Renewal;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
@@ -10,14 +9,9 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
-import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ResponseHeaders;
-import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
-import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cairn.transport.inprocess.InProcessPort;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
@@ -32,20 +26,12 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     /** A fail point may delay a renewal for seconds. It must not block the event loop, which serves other clients. */
     private static final Executor RENEWING = FailPoints.areAny() ? ForkJoinPool.commonPool() : Runnable::run;
 
-    private final Lessor lessor;
     private final LeaseRenewals renewals;
     private final LeaderLessor leader;
-    private final Proposer proposer;
     private final ResponseHeaders headers;
     private final Access access;
     private final Credentials caller;
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
-
-    /**
-     * A client in the process shares the member's pauses. Its first renewal after one would reach a leader that does
-     * not know its successor yet, and make it hold a lock for longer than the successor grants it.
-     */
-    private final boolean confirmsLeader = Caller.current().connection() == InProcessPort.ADDRESS;
 
     /** A refusal ends the call, and the client's end of stream may arrive after it. */
     private volatile boolean refused;
@@ -54,17 +40,13 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     private final AtomicInteger open = new AtomicInteger(1);
 
     KeepAliveCall(
-            Lessor lessor,
             LeaderLessor leader,
             LeaseRenewals renewals,
-            Proposer proposer,
             ResponseHeaders headers,
             Access access,
             ServerCallStreamObserver<LeaseKeepAliveResponse> call) {
-        this.lessor = lessor;
         this.leader = leader;
         this.renewals = renewals;
-        this.proposer = proposer;
         this.headers = headers;
         this.access = access;
         this.caller = Caller.current().credentials();
@@ -102,45 +84,15 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     private void renew(long lease) {
-        if (confirmsLeader) {
-            whenCaughtUp(lease);
-            return;
-        }
-        renewals.renew(
-                lease,
-                Completion.of(
-                        renewal -> {
-                            if (renewal.state() == Renewal.State.UNKNOWN) {
-                                whenCaughtUp(lease);
-                            } else {
-                                handle(lease, renewal);
-                            }
-                        },
-                        this::refuse));
-    }
-
-    /** Another member may have granted a lease that is not applied here yet. */
-    private void whenCaughtUp(long lease) {
-        renewals.renewCaughtUp(lease, Completion.of(renewal -> handle(lease, renewal), this::refuse));
+        renewals.renew(lease, Completion.of(renewal -> handle(lease, renewal), this::refuse));
     }
 
     private void handle(long lease, Renewal renewal) {
-        switch (renewal.state()) {
-            case RENEWED, UNKNOWN -> answer(lease, renewal.ttlSeconds());
-            case EXPIRED -> lessor.whenSettled(lease, () -> renew(lease));
-            case CHECKPOINTED -> eraseCheckpoint(lease);
-            case NOT_PRIMARY ->
-                leader.renew(lease, Completion.of(ttlSeconds -> answer(lease, ttlSeconds), this::refuse));
+        if (renewal.state() == Renewal.State.NOT_PRIMARY) {
+            leader.renew(lease, Completion.of(ttlSeconds -> answer(lease, ttlSeconds), this::refuse));
+        } else {
+            answer(lease, renewal.ttlSeconds());
         }
-    }
-
-    private void eraseCheckpoint(long lease) {
-        LeaseCheckpointRequest erase = LeaseCheckpointRequest.newBuilder()
-                .addCheckpoints(LeaseCheckpoint.newBuilder().setID(lease))
-                .build();
-        proposer.propose(
-                InternalRaftRequest.newBuilder().setLeaseCheckpoint(erase),
-                Completion.of(response -> renew(lease), this::refuse));
     }
 
     private void refuse(EtcdError error) {

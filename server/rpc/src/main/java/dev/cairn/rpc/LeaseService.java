@@ -142,8 +142,7 @@ public final class LeaseService {
 
     StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> call) {
         return new KeepAliveCall(
-                lessor, leader, renewals, proposer, headers, access, (ServerCallStreamObserver<LeaseKeepAliveResponse>)
-                        call);
+                leader, renewals, headers, access, (ServerCallStreamObserver<LeaseKeepAliveResponse>) call);
     }
 
     void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {
@@ -195,12 +194,9 @@ public final class LeaseService {
                 Calls.runOn(lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers, call, () -> list(call));
             }
         };
-        if (!lessor.isPrimary() || lessor.isCertainlyPrimary(System.nanoTime())) {
-            access.check(Operation.LEASE_LEASES, request, caller, permitted);
-            return;
-        }
         // A leader that was paused may still have leases that its successor has revoked.
-        reads.await(permitted.after(index -> access.check(Operation.LEASE_LEASES, request, caller, permitted)));
+        renewals.awaitLeadership(
+                permitted.after(index -> access.check(Operation.LEASE_LEASES, request, caller, permitted)));
     }
 
     private void list(StreamObserver<EncodedLeaseList> call) {

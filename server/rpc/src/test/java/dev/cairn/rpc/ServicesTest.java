@@ -24,7 +24,6 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.BackendQuota;
-import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.LeadershipTransfer;
 import dev.cairn.member.membership.Member;
@@ -32,7 +31,6 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.membership.Reconfiguration;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.version.Downgrades;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -162,7 +160,8 @@ class ServicesTest {
     private LeaseService leases(Lessor lessor) {
         return new LeaseService(
                 lessor,
-                new LeaseRenewals(lessor, new StatusBoard(() -> 0, NanoClock.SYSTEM), reads, System::nanoTime),
+                new LeaseRenewals(
+                        lessor, reads, reads, (request, done) -> done.fail(EtcdError.TIMEOUT), System::nanoTime),
                 new Leader(),
                 (request, completion) -> completion.fail(EtcdError.TIMEOUT),
                 reads,

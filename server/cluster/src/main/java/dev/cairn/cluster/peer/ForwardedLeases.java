@@ -9,6 +9,7 @@ import dev.cairn.lease.TimeToLive;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -38,6 +39,7 @@ public final class ForwardedLeases implements LeaderLessor {
     private final Cluster cluster;
     private final MemberStatus status;
     private final Lessor lessor;
+    private final LeaseRenewals renewals;
     private final LeaderRequests requests;
     private final Duration requestLimit;
 
@@ -50,12 +52,14 @@ public final class ForwardedLeases implements LeaderLessor {
             Cluster cluster,
             MemberStatus status,
             Lessor lessor,
+            LeaseRenewals renewals,
             PeerClient client,
             Executor executor,
             Duration requestLimit) {
         this.cluster = cluster;
         this.status = status;
         this.lessor = lessor;
+        this.renewals = renewals;
         this.requests = new LeaderRequests(status, client, executor);
         this.requestLimit = requestLimit;
     }
@@ -65,16 +69,14 @@ public final class ForwardedLeases implements LeaderLessor {
         byte[] body = LeaseKeepAliveRequest.newBuilder().setID(lease).build().toByteArray();
         new Attempts<Long>(LeaseForwarding.RENEW, body, completion) {
             @Override
-            @Nullable
-            Long serveLocally() {
-                if (status.appliedIndex() < status.committedIndex()) {
-                    // The revocation of the lease may be committed but not applied yet.
-                    return null;
-                }
-                Renewal renewal = lessor.renew(lease, System.nanoTime());
-                return renewal.state() == Renewal.State.RENEWED || renewal.state() == Renewal.State.UNKNOWN
-                        ? (Long) renewal.ttlSeconds()
-                        : null;
+            void serveLocally() {
+                renewals.renew(lease, completion.after(renewal -> {
+                    if (renewal.state() == Renewal.State.NOT_PRIMARY) {
+                        again();
+                    } else {
+                        completion.complete(renewal.ttlSeconds());
+                    }
+                }));
             }
 
             @Override
@@ -97,22 +99,12 @@ public final class ForwardedLeases implements LeaderLessor {
                 .toByteArray();
         new Attempts<LeaseTimeToLiveResponse>(LeaseForwarding.TIME_TO_LIVE, body, completion) {
             @Override
-            @Nullable
-            LeaseTimeToLiveResponse serveLocally() {
-                try {
-                    TimeToLive left = lessor.timeToLive(request.getID(), System.nanoTime());
-                    List<ByteString> keys = request.getKeys() ? lessor.attachedKeys(request.getID()) : List.of();
-                    return keys == null
-                            ? null
-                            : LeaseTimeToLiveResponse.newBuilder()
-                                    .setID(request.getID())
-                                    .setTTL(left.remainingSeconds())
-                                    .setGrantedTTL(left.grantedSeconds())
-                                    .addAllKeys(keys)
-                                    .build();
-                } catch (LeaseException e) {
-                    // The lessor is no longer, or not yet, the primary.
-                    return null;
+            void serveLocally() {
+                LeaseTimeToLiveResponse response = ownTimeToLive(request);
+                if (response == null) {
+                    again();
+                } else {
+                    completion.complete(response);
                 }
             }
 
@@ -131,6 +123,24 @@ public final class ForwardedLeases implements LeaderLessor {
         }.next();
     }
 
+    /** Null if the lessor is no longer or not yet the primary, or if its keys are not attached yet. */
+    private @Nullable LeaseTimeToLiveResponse ownTimeToLive(LeaseTimeToLiveRequest request) {
+        try {
+            TimeToLive left = lessor.timeToLive(request.getID(), System.nanoTime());
+            List<ByteString> keys = request.getKeys() ? lessor.attachedKeys(request.getID()) : List.of();
+            return keys == null
+                    ? null
+                    : LeaseTimeToLiveResponse.newBuilder()
+                            .setID(request.getID())
+                            .setTTL(left.remainingSeconds())
+                            .setGrantedTTL(left.grantedSeconds())
+                            .addAllKeys(keys)
+                            .build();
+        } catch (LeaseException e) {
+            return null;
+        }
+    }
+
     /** One request with all its attempts. The attempts run one after the other, so the state needs no lock. */
     private abstract class Attempts<V> {
         private final String path;
@@ -144,8 +154,8 @@ public final class ForwardedLeases implements LeaderLessor {
             this.completion = completion;
         }
 
-        /** The result of this member's own lessor, if it has become the leader; null if it is not available yet. */
-        abstract @Nullable V serveLocally();
+        /** This member has become the leader. Completes the request, or tries {@link #again}. */
+        abstract void serveLocally();
 
         abstract V unknown();
 
@@ -158,12 +168,7 @@ public final class ForwardedLeases implements LeaderLessor {
                 return;
             }
             if (leader == cluster.identity().memberId()) {
-                V answer = serveLocally();
-                if (answer == null) {
-                    again();
-                } else {
-                    completion.complete(answer);
-                }
+                serveLocally();
                 return;
             }
             Member member = leader == 0 ? null : cluster.view().member(leader);
@@ -209,7 +214,7 @@ public final class ForwardedLeases implements LeaderLessor {
             completion.complete(value);
         }
 
-        private void again() {
+        void again() {
             requests.later(this::next);
         }
     }

@@ -9,11 +9,8 @@ import dev.cairn.lease.Lessor;
 import dev.cairn.lease.Renewal;
 import dev.cairn.lease.TimeToLive;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
-import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
-import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -47,14 +44,14 @@ public final class LeaseForwarding {
 
     private final Lessor lessor;
     private final ReadGate reads;
-    private final Proposer proposer;
+    private final LeaseRenewals renewals;
     private final Duration requestLimit;
 
-    /** @param requestLimit how long a renewal may wait for the revocation of an expired lease to be applied */
-    public LeaseForwarding(Lessor lessor, ReadGate reads, Proposer proposer, Duration requestLimit) {
+    /** @param requestLimit how long a renewal may wait */
+    public LeaseForwarding(Lessor lessor, ReadGate reads, LeaseRenewals renewals, Duration requestLimit) {
         this.lessor = lessor;
         this.reads = reads;
-        this.proposer = proposer;
+        this.renewals = renewals;
         this.requestLimit = requestLimit;
     }
 
@@ -83,14 +80,15 @@ public final class LeaseForwarding {
 
     private CompletionStage<HttpResponse> renew(byte[] body) throws InvalidProtocolBufferException {
         long lease = LeaseKeepAliveRequest.parseFrom(body).getID();
-        return caughtUp().thenCompose(caughtUp -> {
-            FailPoint.BEFORE_SERVE_HTTP_LEASE_RENEW.hit();
-            return caughtUp ? renew(lease) : late();
-        });
+        FailPoint.BEFORE_SERVE_HTTP_LEASE_RENEW.hit();
+        CompletableFuture<Renewal> outcome = new CompletableFuture<>();
+        renewals.renew(lease, Completion.of(outcome::complete, error -> outcome.cancel(false)));
+        return outcome.orTimeout(requestLimit.toNanos(), TimeUnit.NANOSECONDS)
+                .thenCompose(renewal -> respond(lease, renewal))
+                .exceptionallyCompose(failure -> late());
     }
 
-    private CompletionStage<HttpResponse> renew(long lease) {
-        Renewal renewal = lessor.renew(lease, System.nanoTime());
+    private static CompletionStage<HttpResponse> respond(long lease, Renewal renewal) {
         return switch (renewal.state()) {
             case RENEWED ->
                 protobuf(LeaseKeepAliveResponse.newBuilder()
@@ -98,26 +96,8 @@ public final class LeaseForwarding {
                         .setTTL(renewal.ttlSeconds())
                         .build());
             case UNKNOWN -> notFound();
-            case NOT_PRIMARY -> notPrimary(400);
-            case EXPIRED -> {
-                CompletableFuture<Boolean> settled = new CompletableFuture<>();
-                lessor.whenSettled(lease, () -> settled.complete(true));
-                yield settled.completeOnTimeout(false, requestLimit.toNanos(), TimeUnit.NANOSECONDS)
-                        .thenCompose(known -> known ? renew(lease) : late());
-            }
-            case CHECKPOINTED -> eraseCheckpoint(lease).thenCompose(erased -> erased ? renew(lease) : late());
+            case NOT_PRIMARY, EXPIRED, CHECKPOINTED -> notPrimary(400);
         };
-    }
-
-    private CompletionStage<Boolean> eraseCheckpoint(long lease) {
-        CompletableFuture<Boolean> erased = new CompletableFuture<>();
-        LeaseCheckpointRequest erase = LeaseCheckpointRequest.newBuilder()
-                .addCheckpoints(LeaseCheckpoint.newBuilder().setID(lease))
-                .build();
-        proposer.propose(
-                InternalRaftRequest.newBuilder().setLeaseCheckpoint(erase),
-                Completion.of(response -> erased.complete(true), error -> erased.complete(false)));
-        return erased;
     }
 
     private CompletionStage<HttpResponse> timeToLive(byte[] body) throws InvalidProtocolBufferException {

@@ -2,7 +2,7 @@ package dev.cairn.cluster.peer;
 
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.lease.Lessor;
+import dev.cairn.member.Leases;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.LeaderLessor;
@@ -106,11 +106,12 @@ public final class PeerLinks implements AutoCloseable {
     }
 
     /** Reaches the leader's lessor, on this member or another one. */
-    public LeaderLessor leases(Replication replication, Lessor lessor) {
+    public LeaderLessor leases(Replication replication, Leases leases) {
         return new ForwardedLeases(
                 replication.cluster(),
                 replication.status(),
-                lessor,
+                leases.lessor(),
+                leases.renewals(),
                 client,
                 requestThreads,
                 replication.requestTimeout());

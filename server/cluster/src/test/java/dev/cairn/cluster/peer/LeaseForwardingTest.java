@@ -7,6 +7,8 @@ import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.api.ReadGate;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -50,12 +52,10 @@ class LeaseForwardingTest {
 
     @Test
     void shouldTimeOutUntilAllKeysAreAttached() throws Exception {
-        new LeaseForwarding(
-                        lessor,
-                        done -> done.complete(1L),
-                        (request, done) -> done.fail(EtcdError.STOPPED),
-                        Duration.ofSeconds(1))
-                .addTo(router);
+        ReadGate reads = done -> done.complete(1L);
+        LeaseRenewals renewals = new LeaseRenewals(
+                lessor, reads, reads, (request, done) -> done.fail(EtcdError.STOPPED), System::nanoTime);
+        new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1)).addTo(router);
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.restore();
         lessor.promote(System.nanoTime(), 0);

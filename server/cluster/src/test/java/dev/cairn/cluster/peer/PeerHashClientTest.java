@@ -7,6 +7,7 @@ import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.member.corruption.PeerHashes.Failure;
@@ -133,8 +134,9 @@ class PeerHashClientTest {
         PeerHandlers pages =
                 new PeerHandlers(other, HASHES, reads, (id, token, done) -> {}, () -> false, Runnable::run);
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
-        LeaseForwarding leases = new LeaseForwarding(
-                lessor, reads, (request, done) -> done.fail(EtcdError.STOPPED), Duration.ofSeconds(1));
+        LeaseRenewals renewals = new LeaseRenewals(
+                lessor, reads, reads, (request, done) -> done.fail(EtcdError.STOPPED), System::nanoTime);
+        LeaseForwarding leases = new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1));
         return pages.router(leases, () -> new StatusHandlers.Versions("", "", ""));
     }
 

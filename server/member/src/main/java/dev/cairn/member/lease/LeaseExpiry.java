@@ -5,7 +5,6 @@ import dev.cairn.lease.ExpirySink;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -13,7 +12,6 @@ import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -28,9 +26,9 @@ import java.util.function.LongSupplier;
  * million leases that expire together are revoked as fast as this allows. (etcd revokes 1,000 leases per second,
  * whatever the load.)
  *
- * <p><b>Leadership.</b> While a leader was paused, another one may have been elected and may have renewed leases that
- * look expired here. So nothing is proposed unless a recent linearizable read has confirmed that this member leads. The
- * lessor uses the same confirmation when it is not sure that it may still renew leases.
+ * <p><b>Leadership.</b> A successor may renew leases that look expired here. So a proposal is valid only in the term in
+ * which it is made, and is never forwarded. A leader without a quorum proposes nothing: it cannot renew leases either,
+ * and its entries would end them if it were elected again.
  */
 public final class LeaseExpiry implements ExpirySink {
     static final int ROUND_MAX = 256;
@@ -39,41 +37,32 @@ public final class LeaseExpiry implements ExpirySink {
 
     private static final int CHECKPOINTS_IN_FLIGHT_MAX = 1000;
 
-    /** How long a confirmation is valid: two scans of the lessor. It is renewed after half of that time. */
-    private static final long CONFIRMED_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     private final Proposer proposer;
-    private final ReadGate reads;
-    private final BooleanSupplier leads;
+    private final BooleanSupplier hasQuorum;
     private final LongSupplier promotedTerm;
     private final Runnable wake;
     private final Round round;
     private final AtomicInteger checkpoints = new AtomicInteger();
-    private final AtomicBoolean asking = new AtomicBoolean();
     private final NanoClock clock;
     private final Consumer<Revocation> onRevoked;
-    private volatile long confirmedNanos;
 
     /**
-     * @param leads whether this member leads, as far as it knows
+     * @param hasQuorum whether a quorum has confirmed this member as leader lately
      * @param promotedTerm see {@link LeaseRole#promotedTerm}
      * @param wake wakes the thread that scans for expired leases
      * @param onRevoked receives each expired lease right after its revocation is applied; must not block
      */
     public LeaseExpiry(
             Proposer proposer,
-            ReadGate reads,
-            BooleanSupplier leads,
+            BooleanSupplier hasQuorum,
             LongSupplier promotedTerm,
             Runnable wake,
             NanoClock clock,
             Consumer<Revocation> onRevoked) {
         this.clock = clock;
         this.onRevoked = onRevoked;
-        this.confirmedNanos = clock.nanos() - CONFIRMED_NANOS;
         this.proposer = proposer;
-        this.reads = reads;
-        this.leads = leads;
+        this.hasQuorum = hasQuorum;
         this.promotedTerm = promotedTerm;
         this.wake = wake;
         this.round = new Round(clock.nanos());
@@ -81,7 +70,7 @@ public final class LeaseExpiry implements ExpirySink {
 
     @Override
     public boolean revoke(long lease) {
-        if (!isConfirmed() || !round.enter(clock.nanos())) {
+        if (!hasQuorum.getAsBoolean() || !round.enter(clock.nanos())) {
             return false;
         }
         // Failures need no handling: the client may have revoked the lease itself, and the lessor offers all others
@@ -100,12 +89,12 @@ public final class LeaseExpiry implements ExpirySink {
 
     @Override
     public long roomAtNanos() {
-        return isConfirmedWithin(CONFIRMED_NANOS) ? round.roomAtNanos() : Long.MAX_VALUE;
+        return hasQuorum.getAsBoolean() ? round.roomAtNanos() : Long.MAX_VALUE;
     }
 
     @Override
     public boolean checkpoint(long lease, long remainingTtlSeconds) {
-        if (!isConfirmed() || checkpoints.get() >= CHECKPOINTS_IN_FLIGHT_MAX) {
+        if (!hasQuorum.getAsBoolean() || checkpoints.get() >= CHECKPOINTS_IN_FLIGHT_MAX) {
             return false;
         }
         checkpoints.incrementAndGet();
@@ -141,49 +130,9 @@ public final class LeaseExpiry implements ExpirySink {
              */
             @Override
             public boolean isAbandoned() {
-                return !leads.getAsBoolean() || term == LeaseRole.NO_TERM || term != promotedTerm.getAsLong();
+                return term == LeaseRole.NO_TERM || term != promotedTerm.getAsLong();
             }
         });
-    }
-
-    @Override
-    public boolean isConfirmedSince(long nanos) {
-        if (!wasConfirmedSince(nanos)) {
-            askQuorum();
-        }
-        // With a single voter the confirmation is immediate.
-        return wasConfirmedSince(nanos);
-    }
-
-    private boolean wasConfirmedSince(long nanos) {
-        return confirmedNanos - nanos >= 0 && leads.getAsBoolean();
-    }
-
-    private boolean isConfirmed() {
-        if (!isConfirmedWithin(CONFIRMED_NANOS / 2)) {
-            askQuorum();
-        }
-        return isConfirmedWithin(CONFIRMED_NANOS);
-    }
-
-    private void askQuorum() {
-        if (asking.compareAndSet(false, true)) {
-            long asked = clock.nanos();
-            reads.await(Completion.of(
-                    index -> {
-                        // A read also succeeds on a follower.
-                        if (leads.getAsBoolean()) {
-                            confirmedNanos = asked;
-                        }
-                        asking.set(false);
-                        wake.run();
-                    },
-                    error -> asking.set(false)));
-        }
-    }
-
-    private boolean isConfirmedWithin(long limitNanos) {
-        return clock.nanos() - confirmedNanos < limitNanos && leads.getAsBoolean();
     }
 
     /** The revocations that were proposed together, and the pause after them. Thread-safe. */

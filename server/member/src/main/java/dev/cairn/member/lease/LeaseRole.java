@@ -2,6 +2,7 @@ package dev.cairn.member.lease;
 
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.NanoClock;
 
 /**
  * Promotes the lessor while this member leads, so that it measures time and looks for expired leases. The Raft loop
@@ -13,11 +14,11 @@ import dev.cairn.member.thread.Duty;
  */
 public final class LeaseRole implements Duty {
     static final long NO_TERM = 0;
-    private static final int TICKS_PER_TIMEOUT = 8;
 
     private final Lessor lessor;
     private final long extendNanos;
     private final Runnable wake;
+    private final NanoClock clock;
 
     /** The term in which this member leads, or {@link #NO_TERM}. Written by the Raft loop. */
     private volatile long leadingTerm = NO_TERM;
@@ -27,18 +28,16 @@ public final class LeaseRole implements Duty {
     /** The term for which the lessor is promoted. Written by the housekeeping thread. */
     private volatile long promotedTerm = NO_TERM;
 
-    private long tickedNanos;
-
     /**
      * @param extendNanos the election timeout, by which leases are extended when this member becomes the leader
      * @param wake wakes the housekeeping thread
      */
-    public LeaseRole(Lessor lessor, long extendNanos, Runnable wake) {
+    public LeaseRole(Lessor lessor, long extendNanos, Runnable wake, NanoClock clock) {
+        this.clock = clock;
         this.lessor = lessor;
         this.extendNanos = extendNanos;
         this.wake = wake;
-        // Other members start an election only after a whole timeout without heartbeats, so half of it is safe.
-        lessor.setRoleSource(this::leads, extendNanos / 2);
+        lessor.setRoleSource(this::leads);
     }
 
     /**
@@ -77,19 +76,15 @@ public final class LeaseRole implements Duty {
 
     @Override
     public int doWork(long nowNanos) {
-        tickedNanos = nowNanos;
-        return takeOver(nowNanos) + lessor.doWork(nowNanos);
+        return takeOver() + lessor.doWork(nowNanos);
     }
 
     @Override
     public long nextDeadlineNanos() {
-        long deadline = lessor.nextDeadlineNanos();
-        // So frequent that a gap between ticks means that the process was paused.
-        long tick = tickedNanos + extendNanos / TICKS_PER_TIMEOUT;
-        return deadline == Long.MAX_VALUE || deadline - tick < 0 ? deadline : tick;
+        return lessor.nextDeadlineNanos();
     }
 
-    private int takeOver(long nowNanos) {
+    private int takeOver() {
         long term = leadingTerm;
         if (term == promotedTerm) {
             return 0;
@@ -103,7 +98,8 @@ public final class LeaseRole implements Duty {
             return 0;
         }
         promotedTerm = term;
-        lessor.promote(nowNanos, extendNanos);
+        // The time of this turn may have been read before the election.
+        lessor.promote(clock.nanos(), extendNanos);
         return 1;
     }
 }

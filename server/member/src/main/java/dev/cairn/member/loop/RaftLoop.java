@@ -70,6 +70,7 @@ public final class RaftLoop implements Duty {
     private final long tickNanos;
     private final LogRetention retention;
     private final ForwardedProposals forwarded;
+    private final HeartbeatTimer heartbeats;
     private long nextTickNanos;
     private SoftState softState = new SoftState(0, RaftRole.FOLLOWER);
     private HardState hardState;
@@ -116,6 +117,7 @@ public final class RaftLoop implements Duty {
                 holds,
                 () -> raft.status().progress().values());
         this.forwarded = new ForwardedProposals(heap, parts.proposals().timeoutNanos());
+        this.heartbeats = new HeartbeatTimer(raft, parts.status());
         this.memberId = memberId;
         this.raft = raft;
         this.storage = storage;
@@ -148,6 +150,8 @@ public final class RaftLoop implements Duty {
             distribute(raft.ready(), nowNanos);
             work++;
         }
+        heartbeats.publish();
+        parts.reads().applied(parts.apply().appliedIndex());
         return work;
     }
 
@@ -165,7 +169,6 @@ public final class RaftLoop implements Duty {
                 onDurable(durable.append());
             } else if (answer instanceof RaftInbox.Installed) {
                 respondToInstalled();
-                parts.reads().applied(parts.apply().appliedIndex());
             } else if (answer instanceof RaftInbox.Applied applied) {
                 if (lastIndex(applied.batch()) > restoredTo) {
                     for (ConfChange change : applied.confChanges()) {
@@ -183,7 +186,6 @@ public final class RaftLoop implements Duty {
                     publishSolo();
                 }
                 retention.onApplied(lastIndex(applied.batch()), confState, nowNanos);
-                parts.reads().applied(parts.apply().appliedIndex());
             }
         }
         return work;
@@ -283,6 +285,7 @@ public final class RaftLoop implements Duty {
         // Ticks missed during a pause are not repeated: the member received no messages in that time either.
         nextTickNanos = Math.max(nextTickNanos + tickNanos, nowNanos);
         if (ticking) {
+            heartbeats.beforeTick(nowNanos);
             raft.tick();
         }
         forwarded.expire(nowNanos);
@@ -356,7 +359,6 @@ public final class RaftLoop implements Duty {
         }
         for (ReadState read : ready.readStates()) {
             parts.reads().granted(read.requestContext(), read.index());
-            parts.reads().applied(parts.apply().appliedIndex());
         }
         if (softState.role() == RaftRole.LEADER) {
             FailPoint.RAFT_BEFORE_LEADER_SEND.hit();

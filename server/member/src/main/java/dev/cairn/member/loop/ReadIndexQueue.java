@@ -8,9 +8,10 @@ import dev.cairn.member.thread.Mailbox;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.QueueView;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -47,8 +48,11 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
     private final Supplier<Executor> readExecutor;
     private final ReadIndexListener listener;
     private final Mailbox<Waiting> queue;
-    private final ArrayDeque<Granted> granted = new ArrayDeque<>();
     private final AtomicInteger held = new AtomicInteger();
+    private final Runnable wake;
+
+    /** Nearly in the order of the indexes. The thread that removes an element completes its reads. */
+    private final Queue<Granted> granted = new ConcurrentLinkedQueue<>();
 
     /**
      * Reads waiting for the current ReadIndex round. Written by the Raft loop only. While it is non-empty, new reads
@@ -83,14 +87,15 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         this.readExecutor = readExecutor;
         this.listener = listener;
-        this.queue = new Mailbox<>(HELD_MAX, Long.MAX_VALUE, waiting -> 1, () -> wakeForRound(wake));
+        this.wake = wake;
+        this.queue = new Mailbox<>(HELD_MAX, Long.MAX_VALUE, waiting -> 1, this::wakeForRound);
     }
 
     /**
      * No wake-up is lost: a caller checks for a round after it has added its read, and the Raft loop checks the queue
      * after it has ended a round. So at least one of them sees the other's change.
      */
-    private void wakeForRound(Runnable wake) {
+    private void wakeForRound() {
         if (inRound.isEmpty()) {
             wake.run();
         }
@@ -107,9 +112,8 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
 
     /** Like {@link #await}, but also the only member asks its Raft loop. So this read shows that the loop runs. */
     public void awaitRound(Completion<Long> completion) {
-        Waiting waiting = new Waiting(completion, clock.nanos() + timeoutNanos, readExecutor.get());
-        if (held.incrementAndGet() > HELD_MAX) {
-            fail(List.of(waiting), EtcdError.TOO_MANY_REQUESTS);
+        Waiting waiting = admit(completion);
+        if (waiting == null) {
             return;
         }
         queue.put(waiting);
@@ -117,6 +121,44 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
         if (stopped && queue.withdraw(waiting)) {
             fail(List.of(waiting), EtcdError.STOPPED);
         }
+    }
+
+    /**
+     * Like {@link #await}, but without a round if a quorum has confirmed this member as leader within the given time.
+     * The store may then lack what a successor has acknowledged within that time.
+     */
+    public void awaitConfirmedWithin(long nanos, Completion<Long> completion) {
+        if (status.isSoloLeader() || !status.isConfirmedWithin(nanos)) {
+            await(completion);
+            return;
+        }
+        long index = status.committedIndex();
+        if (status.appliedIndex() >= index) {
+            completion.complete(index);
+            return;
+        }
+        Waiting waiting = admit(completion);
+        if (waiting == null) {
+            return;
+        }
+        Granted alone = new Granted(index, List.of(waiting));
+        granted.add(alone);
+        if (stopped && granted.remove(alone)) {
+            fail(alone.batch(), EtcdError.STOPPED);
+        } else if (status.appliedIndex() >= index) {
+            // The Raft loop may have got the apply loop's report before the read was added.
+            wake.run();
+        }
+    }
+
+    /** Returns null if the read has failed because too many are held. */
+    private @Nullable Waiting admit(Completion<Long> completion) {
+        if (held.incrementAndGet() > HELD_MAX) {
+            held.decrementAndGet();
+            completion.fail(EtcdError.TOO_MANY_REQUESTS);
+            return null;
+        }
+        return new Waiting(completion, clock.nanos() + timeoutNanos, readExecutor.get());
     }
 
     /** Returns the context of the ReadIndex request to send now; null when none is due. Raft loop only. */
@@ -154,8 +196,9 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
     void applied(long index) {
         Granted next = granted.peek();
         while (next != null && next.index() <= index) {
-            granted.remove();
-            answer(next);
+            if (granted.remove(next)) {
+                answer(next);
+            }
             next = granted.peek();
         }
     }
@@ -209,8 +252,10 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
             fail(inRound, EtcdError.TIMEOUT);
             inRound = List.of();
         }
-        while (!granted.isEmpty() && granted.element().batch().get(0).deadlineNanos() - nowNanos <= 0) {
-            fail(granted.remove().batch(), EtcdError.TIMEOUT);
+        for (Granted waiting : granted) {
+            if (waiting.batch().get(0).deadlineNanos() - nowNanos <= 0 && granted.remove(waiting)) {
+                fail(waiting.batch(), EtcdError.TIMEOUT);
+            }
         }
         // Queued reads also time out: no round starts while there is no leader or the current round is unanswered.
         Waiting first = queue.peek();
@@ -232,8 +277,9 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
         stopped = true;
         fail(inRound, EtcdError.STOPPED);
         inRound = List.of();
-        granted.forEach(batch -> fail(batch.batch(), EtcdError.STOPPED));
-        granted.clear();
+        for (Granted next = granted.poll(); next != null; next = granted.poll()) {
+            fail(next.batch(), EtcdError.STOPPED);
+        }
         fail(drain(), EtcdError.STOPPED);
     }
 

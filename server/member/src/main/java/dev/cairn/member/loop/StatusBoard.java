@@ -9,6 +9,8 @@ import java.util.function.LongSupplier;
  * fields are independent: no reader needs a consistent view of several.
  */
 public final class StatusBoard implements MemberStatus {
+    private static final long LONG_AGO_NANOS = Long.MAX_VALUE / 2;
+
     private volatile long leader;
     private volatile long term;
     private volatile long committedIndex;
@@ -18,11 +20,13 @@ public final class StatusBoard implements MemberStatus {
     private final LongSupplier appliedIndex;
     private volatile long leaderSinceNanos;
     private volatile boolean hasHadLeader;
+    private volatile long confirmedNanos;
     private final NanoClock clock;
 
     public StatusBoard(LongSupplier appliedIndex, NanoClock clock) {
         this.clock = clock;
         this.appliedIndex = appliedIndex;
+        this.confirmedNanos = clock.nanos() - LONG_AGO_NANOS;
     }
 
     @Override
@@ -65,6 +69,18 @@ public final class StatusBoard implements MemberStatus {
      */
     public boolean isAlone() {
         return alone;
+    }
+
+    /**
+     * Whether a quorum has responded to a heartbeat that this member sent at most this long ago. If so, no leader of a
+     * later term was elected before that time.
+     */
+    public boolean isConfirmedWithin(long nanos) {
+        return clock.nanos() - confirmedNanos <= nanos;
+    }
+
+    void confirmed(long sentNanos) {
+        confirmedNanos = sentNanos;
     }
 
     void alone(boolean value) {

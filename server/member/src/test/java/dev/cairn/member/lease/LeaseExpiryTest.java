@@ -8,9 +8,7 @@ import dev.cairn.member.api.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -18,57 +16,26 @@ class LeaseExpiryTest {
     private static final long MILLISECOND = TimeUnit.MILLISECONDS.toNanos(1);
 
     private long now = -5 * MILLISECOND;
-    private boolean leading = true;
+    private boolean hasQuorum = true;
     private long term = 1;
     private int wakes;
     private final Deque<Completion<MessageLite>> proposed = new ArrayDeque<>();
-    private final List<Completion<Long>> questions = new ArrayList<>();
     private final LeaseExpiry expiry = new LeaseExpiry(
-            this::propose,
-            questions::add,
-            () -> this.leading,
-            () -> this.term,
-            () -> this.wakes++,
-            () -> this.now,
-            lease -> {});
+            this::propose, () -> this.hasQuorum, () -> this.term, () -> this.wakes++, () -> this.now, lease -> {});
 
     @Test
-    void shouldProposeNothingBeforeLeadershipIsConfirmed() {
+    void shouldProposeNothingWithoutAQuorum() {
+        hasQuorum = false;
         assertThat(expiry.revoke(1)).isFalse();
         assertThat(expiry.checkpoint(1, 10)).isFalse();
         assertThat(expiry.roomAtNanos()).isEqualTo(Long.MAX_VALUE);
-        assertThat(questions).hasSize(1);
+        assertThat(proposed).isEmpty();
 
-        confirm();
-        assertThat(wakes).isEqualTo(1);
+        hasQuorum = true;
         assertThat(expiry.roomAtNanos()).isLessThanOrEqualTo(now);
         assertThat(expiry.revoke(1)).isTrue();
         assertThat(expiry.checkpoint(1, 10)).isTrue();
-
-        now += TimeUnit.SECONDS.toNanos(1);
-        assertThat(expiry.revoke(2)).isFalse();
-        confirm();
-        leading = false;
-        assertThat(expiry.revoke(2)).isFalse();
         assertThat(proposed).hasSize(2);
-    }
-
-    @Test
-    void shouldConfirmLeadershipAgainForALaterTime() {
-        long before = now;
-        assertThat(expiry.isConfirmedSince(before)).isFalse();
-        now += MILLISECOND;
-        assertThat(expiry.isConfirmedSince(now)).isFalse();
-        assertThat(questions).as("one at a time").hasSize(1);
-        confirm();
-        assertThat(expiry.isConfirmedSince(before)).isTrue();
-        assertThat(expiry.isConfirmedSince(now))
-                .as("the question was asked before")
-                .isFalse();
-        confirm();
-        assertThat(expiry.isConfirmedSince(now)).isTrue();
-        leading = false;
-        assertThat(expiry.isConfirmedSince(now)).isFalse();
     }
 
     @Test
@@ -78,11 +45,11 @@ class LeaseExpiryTest {
         settle(LeaseExpiry.ROUND_MAX - 1);
         assertThat(expiry.revoke(1)).as("the round has closed, and is not over").isFalse();
         assertThat(expiry.roomAtNanos()).isEqualTo(Long.MAX_VALUE);
-        assertThat(wakes).isEqualTo(1);
+        assertThat(wakes).isZero();
 
         now += 4 * MILLISECOND;
         settle(1);
-        assertThat(wakes).isEqualTo(2);
+        assertThat(wakes).isEqualTo(1);
         assertThat(expiry.roomAtNanos()).isEqualTo(now + 7 * MILLISECOND);
         now += 7 * MILLISECOND - 1;
         assertThat(expiry.revoke(1)).isFalse();
@@ -104,10 +71,9 @@ class LeaseExpiryTest {
         startRound();
         Completion<MessageLite> waiting = proposed.element();
         assertThat(waiting.isAbandoned()).isFalse();
-        leading = false;
+        term = LeaseRole.NO_TERM;
         assertThat(waiting.isAbandoned()).as("it would be forwarded").isTrue();
-        leading = true;
-        term++;
+        term = 3;
         assertThat(waiting.isAbandoned())
                 .as("the lease has a new life in this term")
                 .isTrue();
@@ -115,18 +81,11 @@ class LeaseExpiryTest {
 
     /** Fills a round and leaves its proposals in flight. */
     private void startRound() {
-        expiry.revoke(1);
-        confirm();
         for (int i = 0; i < LeaseExpiry.ROUND_MAX; i++) {
             assertThat(expiry.revoke(i)).isTrue();
         }
         assertThat(expiry.revoke(1)).isFalse();
         assertThat(proposed).hasSize(LeaseExpiry.ROUND_MAX);
-    }
-
-    private void confirm() {
-        questions.forEach(question -> question.complete(7L));
-        questions.clear();
     }
 
     private void settle(int count) {

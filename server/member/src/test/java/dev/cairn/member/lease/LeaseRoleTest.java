@@ -1,7 +1,6 @@
 package dev.cairn.member.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.LeaseException;
@@ -15,12 +14,14 @@ import org.junit.jupiter.api.Test;
 class LeaseRoleTest {
     private static final long LEASE = 1;
 
-    private static final long ELECTION_TIMEOUT = 1000;
+    private static final long SECOND = 1_000_000_000;
+    private static final long ELECTION_TIMEOUT = SECOND;
 
-    private final Quorum quorum = new Quorum();
-    private final Lessor lessor = new Lessor(new MemoryTables(), LessorOptions.forElection(10, 100), quorum, 0);
+    private final Lessor lessor =
+            new Lessor(new MemoryTables(), LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
     private int wakes;
-    private final LeaseRole role = new LeaseRole(lessor, ELECTION_TIMEOUT, () -> this.wakes++);
+    private long now;
+    private final LeaseRole role = new LeaseRole(lessor, ELECTION_TIMEOUT, () -> this.wakes++, () -> this.now);
 
     @BeforeEach
     void grant() throws Exception {
@@ -75,76 +76,16 @@ class LeaseRoleTest {
     }
 
     @Test
-    void shouldConfirmLeadershipAfterAPause() throws Exception {
-        role.lead(4);
-        role.applied(4);
-        quorum.answers = false;
-        role.doWork(0);
-        assertThat(renewal(0)).as("elected, but perhaps long ago").isEqualTo(Renewal.State.NOT_PRIMARY);
-        quorum.answers = true;
-        assertThat(renewal(0)).isEqualTo(Renewal.State.RENEWED);
-
-        quorum.answers = false;
-        for (long now = 0; now <= 5 * ELECTION_TIMEOUT; now += ELECTION_TIMEOUT / 4) {
-            role.doWork(now);
-            assertThat(renewal(now)).as("no question while the process runs").isEqualTo(Renewal.State.RENEWED);
-        }
-
-        long awake = 7 * ELECTION_TIMEOUT;
-        assertThat(renewal(awake)).isEqualTo(Renewal.State.NOT_PRIMARY);
-        assertThat(quorum.askedSince).isEqualTo(awake);
-        assertThatThrownBy(() -> lessor.timeToLive(LEASE, awake)).isInstanceOf(LeaseException.class);
-        role.doWork(awake + 1);
-        assertThat(renewal(awake + 1)).as("running again proves nothing").isEqualTo(Renewal.State.NOT_PRIMARY);
-        assertThat(quorum.askedSince).isEqualTo(awake);
-
-        quorum.answers = true;
-        assertThat(renewal(awake + 2)).isEqualTo(Renewal.State.RENEWED);
-        quorum.answers = false;
-        assertThat(renewal(awake + 3)).isEqualTo(Renewal.State.RENEWED);
-    }
-
-    @Test
-    void shouldTickWhileItLeads() {
-        assertThat(role.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
+    void shouldCountFromThePromotionWhenItsTurnBeganBeforeTheElection() throws LeaseException {
+        now = 10 * SECOND;
         role.lead(4);
         role.applied(4);
         role.doWork(0);
-        assertThat(role.nextDeadlineNanos()).isPositive().isLessThan(ELECTION_TIMEOUT / 4);
+
+        assertThat(lessor.timeToLive(LEASE, now).remainingSeconds()).isEqualTo(61);
     }
 
     private Renewal.State renewal() {
-        return renewal(0);
-    }
-
-    private Renewal.State renewal(long now) {
         return lessor.renew(LEASE, now).state();
-    }
-
-    /** Confirms leadership or does not respond. No lease expires in these tests. */
-    private static final class Quorum implements ExpirySink {
-        boolean answers = true;
-        long askedSince;
-
-        @Override
-        public boolean isConfirmedSince(long nanos) {
-            askedSince = nanos;
-            return answers;
-        }
-
-        @Override
-        public boolean revoke(long lease) {
-            throw new AssertionError();
-        }
-
-        @Override
-        public boolean checkpoint(long lease, long remainingTtlSeconds) {
-            throw new AssertionError();
-        }
-
-        @Override
-        public long roomAtNanos() {
-            return Long.MAX_VALUE;
-        }
     }
 }

@@ -54,6 +54,7 @@ public final class MemberLoops {
         public long timeoutMillis = 7000;
         public long retainedEntries = 500;
         public long nowNanos = System.nanoTime();
+        public NanoClock clock = NanoClock.SYSTEM;
         public PeerSender peers = messages -> {};
         public Executor readExecutor = Runnable::run;
         public Runnable runRaft = () -> {};
@@ -107,7 +108,7 @@ public final class MemberLoops {
 
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, setup.nowNanos);
         store.setLeases(lessor);
-        status = new StatusBoard(appliedIndex::get, NanoClock.SYSTEM);
+        status = new StatusBoard(appliedIndex::get, setup.clock);
         RequestIds ids = new RequestIds(ID, 0);
         proposals = new Proposals(
                 ids,
@@ -118,7 +119,7 @@ public final class MemberLoops {
                 new TimeoutCause(status, 0, since -> true),
                 HEAP,
                 setup.runRaft,
-                NanoClock.SYSTEM);
+                setup.clock);
         reads = new ReadIndexQueue(
                 status,
                 ids,
@@ -126,8 +127,8 @@ public final class MemberLoops {
                 () -> setup.readExecutor,
                 ReadIndexListener.NONE,
                 setup.runRaft,
-                NanoClock.SYSTEM);
-        control = new RaftControl(ids, status, setup.timeoutMillis, () -> {}, setup.wakeRaft, NanoClock.SYSTEM);
+                setup.clock);
+        control = new RaftControl(ids, status, setup.timeoutMillis, () -> {}, setup.wakeRaft, setup.clock);
         inbox = new RaftInbox(HEAP, setup.wakeRaft, setup.runRaft);
         log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, HEAP, setup.wakeLog);
         Applier applier =
@@ -146,6 +147,14 @@ public final class MemberLoops {
                 HEAP,
                 new LogPins(),
                 setup.nowNanos);
+    }
+
+    /** Runs the three loops until none has work. */
+    public void settle(long nowNanos) throws IOException {
+        int work;
+        do {
+            work = raft.doWork(nowNanos) + log.doWork(nowNanos) + apply.doWork(nowNanos);
+        } while (work > 0);
     }
 
     /** The context of a configuration change for this member. */

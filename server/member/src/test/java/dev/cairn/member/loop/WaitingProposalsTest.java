@@ -49,6 +49,7 @@ class WaitingProposalsTest {
         setup.leader = OTHER;
         setup.term = TERM;
         setup.nowNanos = now;
+        setup.clock = () -> now;
         setup.timeoutMillis = TIMEOUT_TICKS * MemberLoops.TICK_MILLIS;
         setup.peers = sent::addAll;
         member = new MemberLoops(directory, setup);
@@ -158,8 +159,7 @@ class WaitingProposalsTest {
         beginTransfer();
         member.proposals.propose(InternalRaftRequest.newBuilder(), Completion.of(applied -> {}, errors::add));
         settle();
-        now = System.nanoTime();
-        tick(TIMEOUT_TICKS + 1);
+        tick(TIMEOUT_TICKS);
         assertThat(errors).hasSize(1);
 
         receive(fromOther(MessageType.HEARTBEAT, TERM + 2));
@@ -245,9 +245,6 @@ class WaitingProposalsTest {
     }
 
     private void settle() throws IOException {
-        int work;
-        do {
-            work = member.raft.doWork(now) + member.log.doWork(now) + member.apply.doWork(now);
-        } while (work > 0);
+        member.settle(now);
     }
 }
