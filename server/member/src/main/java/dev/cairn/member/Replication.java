@@ -57,7 +57,7 @@ public final class Replication {
         requestTimeout = Duration.ofMillis(timeoutMillis);
         cluster = new Cluster(state.identity(), state.store());
         status = new StatusBoard(appliedIndex, clock);
-        ids = new RequestIds(state.identity().memberId(), environment.wallClockMillis());
+        ids = RequestIds.forStart(state.identity().memberId(), environment.wallClockMillis(), environment::randomBelow);
         HeapShare heap = new HeapShare(config.heapBytes());
         inbox = new RaftInbox(heap, environment::wakeRaft, environment::runRaft);
         peers = environment.connect(cluster, inbox, pins);

@@ -1,6 +1,7 @@
 package dev.cairn.member.loop;
 
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Generates the IDs of proposals. They are unique across members and restarts. The format is etcd's, so that the IDs of
@@ -9,24 +10,31 @@ import java.util.concurrent.atomic.AtomicLong;
  * <pre>
  *  63        48 47                         8 7        0
  * +------------+----------------------------+----------+
- * | member ID, | start time in ms, low 40   | counter  |
- * | low 16 bits| bits                       |          |
+ * | member ID, | start, low 40 bits         | counter  |
+ * | low 16 bits|                            |          |
  * +------------+----------------------------+----------+
  * </pre>
  *
- * <p>The counter overflows into the time field. By then that time has passed.
+ * <p>The counter overflows into the start. etcd's start is the time of day in milliseconds. Here a random number is
+ * added, because that time can repeat after a restart, and a late response or entry would then be taken for that of a
+ * new request.
  */
 public final class RequestIds {
-    private static final int TIME_BITS = 40;
+    private static final int START_BITS = 40;
     private static final int COUNTER_BITS = 8;
-    private static final long SUFFIX_MASK = (1L << (TIME_BITS + COUNTER_BITS)) - 1;
+    private static final long SUFFIX_MASK = (1L << (START_BITS + COUNTER_BITS)) - 1;
 
     private final long prefix;
     private final AtomicLong suffix;
 
-    public RequestIds(long memberId, long startTimeMillis) {
-        this.prefix = memberId << (TIME_BITS + COUNTER_BITS);
-        this.suffix = new AtomicLong((startTimeMillis & ((1L << TIME_BITS) - 1)) << COUNTER_BITS);
+    /** @param randomBelow returns a random number from 0 to its argument, exclusive */
+    public static RequestIds forStart(long memberId, long wallClockMillis, LongUnaryOperator randomBelow) {
+        return new RequestIds(memberId, wallClockMillis + randomBelow.applyAsLong(1L << START_BITS));
+    }
+
+    public RequestIds(long memberId, long start) {
+        this.prefix = memberId << (START_BITS + COUNTER_BITS);
+        this.suffix = new AtomicLong((start & ((1L << START_BITS) - 1)) << COUNTER_BITS);
     }
 
     public long next() {

@@ -2,6 +2,7 @@ package dev.cairn.member.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class RequestIdsTest {
@@ -13,6 +14,15 @@ class RequestIdsTest {
 
         assertThat(first).isEqualTo(0xdef0_2345_6789_ab01L);
         assertThat(ids.next()).isEqualTo(first + 1);
+    }
+
+    @Test
+    void shouldNotRepeatIdsAfterARestartAtTheSameTimeOfDay() {
+        SplittableRandom random = new SplittableRandom(1);
+        long before = RequestIds.forStart(7, 1000, random::nextLong).next();
+        long after = RequestIds.forStart(7, 1000, random::nextLong).next();
+
+        assertThat(Math.abs(after - before)).isGreaterThan(1L << 32);
     }
 
     @Test
