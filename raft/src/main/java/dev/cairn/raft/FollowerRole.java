@@ -6,8 +6,11 @@ import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 
-/** Appends the entries of the leader and forwards client requests to it. Has no state: the machine knows the leader. */
+/** Appends the entries of the leader and forwards client requests to it. The machine knows the leader. */
 final class FollowerRole implements Role {
+    /** Whether the last heartbeat was numbered. A role lasts one term at most, so it was that of the current leader. */
+    private boolean leaderNumbersHeartbeats;
+
     @Override
     public RaftRole kind() {
         return RaftRole.FOLLOWER;
@@ -29,6 +32,7 @@ final class FollowerRole implements Role {
             }
             case HEARTBEAT -> {
                 machine.heardFromLeader(message.from());
+                leaderNumbersHeartbeats = Heartbeats.isNumbered(message.context());
                 handleHeartbeat(machine, message);
                 yield StepOutcome.ACCEPTED;
             }
@@ -93,9 +97,12 @@ final class FollowerRole implements Role {
     /**
      * Called when the process of a member has stopped, or seems to have. If the member was the leader, this node
      * forgets it and campaigns soon. Members that still receive messages from the leader ignore the pre-vote.
+     *
+     * <p>A leader that does not number its heartbeats cannot tell when a quorum last confirmed it. It renews leases in
+     * the belief that its followers wait for the election timeout, so they do.
      */
     void gone(RaftMachine machine, long member) {
-        if (machine.leader() != member || !machine.config().preVote()) {
+        if (machine.leader() != member || !machine.config().preVote() || !leaderNumbersHeartbeats) {
             return;
         }
         forgetLeader(machine);

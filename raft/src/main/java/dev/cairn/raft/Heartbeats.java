@@ -4,13 +4,16 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 
 /**
- * Numbers the heartbeats that a node broadcasts, from 1 and across its terms. The number is the heartbeat's context,
- * which every member returns in its response. Confined to the machine.
+ * Numbers the heartbeats that a node broadcasts, from 1 and across its terms. The number is in the heartbeat's
+ * context, which every member returns in its response: 16 bits of a mark, then 48 bits of the number. Confined to the machine.
  *
  * <p>If a quorum has responded to heartbeat n or a later one, no leader of a later term had been elected when n was
  * sent. A restart begins at 1 again, but also ends the term, and responses of earlier terms are ignored.
  */
 final class Heartbeats {
+    private static final long MARK = 0xca12L << 48;
+    private static final long NUMBER_BITS = (1L << 48) - 1;
+
     private long sent;
     private long confirmed;
 
@@ -21,14 +24,24 @@ final class Heartbeats {
 
     /** Counts a heartbeat, and returns its context. */
     ByteString send() {
-        return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, ++sent));
+        return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, MARK | ++sent));
     }
 
     /** The number in the context of a response; 0 if this node has sent no such heartbeat. */
     long numberOf(ByteString context) {
-        long number =
+        long number = decode(context);
+        return number <= sent ? number : 0;
+    }
+
+    /** Whether this is the context of a leader that numbers every heartbeat, unlike etcd and earlier releases. */
+    static boolean isNumbered(ByteString context) {
+        return decode(context) != 0;
+    }
+
+    private static long decode(ByteString context) {
+        long bits =
                 context.size() == Long.BYTES ? context.asReadOnlyByteBuffer().getLong() : 0;
-        return number > 0 && number <= sent ? number : 0;
+        return (bits & ~NUMBER_BITS) == MARK ? bits & NUMBER_BITS : 0;
     }
 
     void confirm(long number) {

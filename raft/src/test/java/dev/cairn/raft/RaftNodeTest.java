@@ -212,11 +212,16 @@ class RaftNodeTest {
      * that a member has stopped.
      */
     private static int ticksUntilCampaign(RaftConfig config, long leader, long gone) {
+        return ticksUntilCampaign(config, leader, gone, new Heartbeats().send());
+    }
+
+    private static int ticksUntilCampaign(RaftConfig config, long leader, long gone, ByteString context) {
         RaftNode node = new RaftNode(config);
         node.step(Message.builder(MessageType.HEARTBEAT)
                 .from(leader)
                 .to(config.id())
                 .term(1)
+                .context(context)
                 .build());
         node.reportStopped(gone);
         for (int ticks = 0; ; ticks++) {
@@ -237,6 +242,14 @@ class RaftNodeTest {
     @Test
     void shouldWaitForTheTimeoutWhenAFollowerHasStopped() {
         assertThat(ticksUntilCampaign(config(1, 2, 3).build(), 3, 2)).isEqualTo(10);
+    }
+
+    @Test
+    void shouldWaitForTheTimeoutWhenTheLeaderDoesNotNumberItsHeartbeats() {
+        for (ByteString context : List.of(ByteString.EMPTY, ByteString.fromHex("0100000000000000"))) {
+            assertThat(ticksUntilCampaign(config(1, 2, 3).build(), 3, 3, context))
+                    .isEqualTo(10);
+        }
     }
 
     @Test
@@ -265,8 +278,12 @@ class RaftNodeTest {
     @Test
     void shouldFollowTheLeaderAgainAfterAWrongReport() {
         RaftNode node = new RaftNode(config(1, 2, 3).build());
-        Message heartbeat =
-                Message.builder(MessageType.HEARTBEAT).from(3).to(1).term(1).build();
+        Message heartbeat = Message.builder(MessageType.HEARTBEAT)
+                .from(3)
+                .to(1)
+                .term(1)
+                .context(new Heartbeats().send())
+                .build();
         node.step(heartbeat);
         node.reportStopped(3);
         node.tick();

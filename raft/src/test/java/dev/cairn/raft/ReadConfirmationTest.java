@@ -89,7 +89,7 @@ class ReadConfirmationTest {
         readHere();
         respond(ByteString.EMPTY, 2, 3);
         respond(OWN, 2, 3);
-        respond(ByteString.fromHex("0000000000000100"), 2, 3);
+        respond(ByteString.fromHex("ca12000000000100"), 2, 3);
 
         assertThat(granted).isEmpty();
     }
