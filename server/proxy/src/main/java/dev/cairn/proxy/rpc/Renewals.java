@@ -12,16 +12,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 
 /**
- * Renews leases. Requests for a lease whose renewal is already in flight share its response. Thread-safe. Renewals in
- * flight are bounded by the client streams; one that is not answered within {@link #LIMIT_SECONDS} fails.
+ * Renews leases. Requests that arrive while a renewal of their lease is in flight share the next one. They cannot share
+ * that one, because a client counts the TTL from its own request. Thread-safe. Renewals in flight are bounded by the
+ * client streams; one that is not answered within {@link #LIMIT_SECONDS} fails.
  */
 final class Renewals {
     static final int LIMIT_SECONDS = 10;
 
     private final LeaseGrpc.LeaseStub members;
     private final ReentrantLock lock = new ReentrantLock();
+
+    /** For each lease with a renewal in flight, the requests that wait for the next one. */
     private final Map<Lease, List<Waiting>> inFlight = new HashMap<>();
 
     private record Lease(long id, String token) {}
@@ -40,59 +44,68 @@ final class Renewals {
     /** Renews a lease on behalf of a caller. */
     void renew(Caller caller, long id, Waiting waiting) {
         Lease lease = new Lease(id, caller.token());
-        List<Waiting> mine;
         lock.lock();
         try {
-            List<Waiting> others = inFlight.get(lease);
-            if (others != null) {
-                others.add(waiting);
+            List<Waiting> next = inFlight.putIfAbsent(lease, new ArrayList<>());
+            if (next != null) {
+                next.add(waiting);
                 return;
             }
-            mine = new ArrayList<>(List.of(waiting));
-            inFlight.put(lease, mine);
         } finally {
             lock.unlock();
         }
-        caller.shared().runApart(() -> sendRenewal(lease, mine));
+        send(caller.shared(), lease, List.of(waiting));
     }
 
     /** Sends one request on a stream of its own, which costs no more than a unary call. */
-    private void sendRenewal(Lease lease, List<Waiting> mine) {
-        StreamObserver<LeaseKeepAliveRequest> stream = members.withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS)
-                .leaseKeepAlive(new StreamObserver<>() {
-                    @Override
-                    public void onNext(LeaseKeepAliveResponse response) {
-                        waitingFor(lease, mine).forEach(waiting -> waiting.renewed(response));
-                    }
+    private void send(Caller caller, Lease lease, List<Waiting> sharing) {
+        StreamObserver<LeaseKeepAliveResponse> responses = new StreamObserver<>() {
+            private boolean settled;
 
-                    @Override
-                    public void onError(Throwable error) {
-                        Status status = Status.fromThrowable(error);
-                        waitingFor(lease, mine).forEach(waiting -> waiting.failed(status));
-                    }
+            @Override
+            public void onNext(LeaseKeepAliveResponse response) {
+                settle(waiting -> waiting.renewed(response));
+            }
 
-                    @Override
-                    public void onCompleted() {
-                        Status ended = Status.UNAVAILABLE.withDescription("stream closed by member");
-                        waitingFor(lease, mine).forEach(waiting -> waiting.failed(ended));
+            @Override
+            public void onError(Throwable error) {
+                settle(waiting -> waiting.failed(Status.fromThrowable(error)));
+            }
+
+            @Override
+            public void onCompleted() {
+                settle(waiting -> waiting.failed(Status.UNAVAILABLE.withDescription("stream closed by member")));
+            }
+
+            private void settle(Consumer<Waiting> outcome) {
+                if (!settled) {
+                    settled = true;
+                    List<Waiting> next = takeNext(lease);
+                    sharing.forEach(outcome);
+                    if (!next.isEmpty()) {
+                        send(caller, lease, next);
                     }
-                });
-        stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease.id()).build());
-        stream.onCompleted();
+                }
+            }
+        };
+        caller.runApart(() -> {
+            StreamObserver<LeaseKeepAliveRequest> stream =
+                    members.withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS).leaseKeepAlive(responses);
+            stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease.id()).build());
+            stream.onCompleted();
+        });
     }
 
-    /**
-     * Removes and returns the requests that share this renewal; empty when called again. Later requests start a new
-     * renewal.
-     */
-    private List<Waiting> waitingFor(Lease lease, List<Waiting> mine) {
+    /** Ends the renewal in flight, and returns the requests for the next one, which is then in flight. */
+    private List<Waiting> takeNext(Lease lease) {
         lock.lock();
         try {
-            if (inFlight.get(lease) != mine) {
+            List<Waiting> next = inFlight.remove(lease);
+            if (next == null || next.isEmpty()) {
                 return List.of();
             }
-            inFlight.remove(lease);
-            return mine;
+            inFlight.put(lease, new ArrayList<>());
+            return next;
         } finally {
             lock.unlock();
         }
