@@ -33,6 +33,7 @@ import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -150,21 +151,26 @@ public final class LeaseService {
         Completion<LeaseTimeToLiveResponse> completion = Calls.answering(call, Function.identity());
         reads.await(completion.after(index -> {
             long usersRevision = access.revision();
-            Completion<LeaseTimeToLiveResponse> checked = completion.after(response -> {
+            Consumer<AuthInfo> permitted = who -> timeToLive(request, caller.executor(), completion.after(response -> {
                 // The permissions by which the keys were checked have changed in the meantime. The age of the caller's
                 // token does not matter here.
                 if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
                     completion.fail(EtcdError.AUTH_OLD_REVISION);
+                } else if (access.isOn() && !mayRead(who, response.getKeysList())) {
+                    // A key was attached after the check.
+                    completion.fail(EtcdError.PERMISSION_DENIED);
                 } else {
                     completion.complete(response);
                 }
-            });
-            access.check(
-                    Operation.LEASE_TIME_TO_LIVE,
-                    request,
-                    caller,
-                    checked.after(who -> timeToLive(request, caller.executor(), checked)));
+            }));
+            access.check(Operation.LEASE_TIME_TO_LIVE, request, caller, completion.after(permitted));
         }));
+    }
+
+    private boolean mayRead(AuthInfo who, List<ByteString> keys) {
+        return keys.stream()
+                .allMatch(key -> access.mayRead(
+                        who, RangeRequest.newBuilder().setKey(key).build()));
     }
 
     private void timeToLive(

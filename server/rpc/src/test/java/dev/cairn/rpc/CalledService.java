@@ -17,12 +17,17 @@ final class CalledService {
     /** The result of a call: its responses, and its final status if it has ended. */
     record Outcome<R>(List<R> responses, @Nullable Status end) {}
 
-    @SuppressWarnings("unchecked") // The method name determines the types of the method.
     static <Q, R> Outcome<R> call(BindableService service, MethodDescriptor<Q, R> method, Q request) {
+        return call(service, method, request, new Metadata());
+    }
+
+    @SuppressWarnings("unchecked") // The method name determines the types of the method.
+    static <Q, R> Outcome<R> call(
+            BindableService service, MethodDescriptor<Q, R> method, Q request, Metadata metadata) {
         ServerMethodDefinition<Q, R> definition = (ServerMethodDefinition<Q, R>)
                 ServerInterceptors.intercept(service, new Caller.Interceptor()).getMethod(method.getFullMethodName());
         RecordedCall<Q, R> call = new RecordedCall<>(method);
-        ServerCall.Listener<Q> listener = definition.getServerCallHandler().startCall(call, new Metadata());
+        ServerCall.Listener<Q> listener = definition.getServerCallHandler().startCall(call, metadata);
         listener.onReady();
         listener.onMessage(request);
         listener.onHalfClose();

@@ -8,12 +8,15 @@ import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.backup.SnapshotStreams;
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.AppliedIndexWaits;
+import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
@@ -35,6 +38,8 @@ import dev.cairn.member.version.Downgrades;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
+import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -53,8 +58,11 @@ import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.HardState;
 import io.grpc.BindableService;
+import io.grpc.Metadata;
+import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -157,7 +165,48 @@ class ServicesTest {
                 .containsExactly("1 false", "2 false");
     }
 
+    @Test
+    void shouldNotNameAKeyThatIsAttachedAfterThePermissionsWereChecked() throws Exception {
+        Outcome.Start defaults = (Outcome.Start) CommandLine.read(List.of(), Map.of());
+        TokenProvider tokens = TokenProviders.open(defaults.config(), new SecureRandom(), () -> 0);
+        AuthStore users = new AuthStore(store, ByteString::copyFromUtf8, tokens.users());
+        for (String name : List.of("root", "alice")) {
+            users.addUser(AuthUserAddRequest.newBuilder().setName(name).build());
+        }
+        users.grantRole(AuthUserGrantRoleRequest.newBuilder()
+                .setUser("root")
+                .setRole("root")
+                .build());
+        users.enable();
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        lessor.grant(LEASE, 60, System.nanoTime());
+        lessor.attach(LEASE, ByteString.copyFromUtf8("secret"));
+        lessor.attachedAll();
+        lessor.promote(System.nanoTime(), 0);
+        Metadata alice = new Metadata();
+        alice.put(
+                Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+                tokens.assign(tokens.draw(), 0, "alice", System.nanoTime()));
+
+        // The check sees no keys.
+        assertThat(CalledService.call(
+                                leases(lessor, access(users, tokens))::bind,
+                                LeaseGrpc.getLeaseTimeToLiveMethod(),
+                                LeaseTimeToLiveRequest.newBuilder()
+                                        .setID(LEASE)
+                                        .setKeys(true)
+                                        .build(),
+                                alice)
+                        .end())
+                .isNotNull()
+                .satisfies(end -> assertThat(end.getDescription()).isEqualTo(EtcdError.PERMISSION_DENIED.message()));
+    }
+
     private LeaseService leases(Lessor lessor) {
+        return leases(lessor, withoutAuthentication());
+    }
+
+    private LeaseService leases(Lessor lessor, Access access) {
         return new LeaseService(
                 lessor,
                 new LeaseRenewals(
@@ -167,7 +216,7 @@ class ServicesTest {
                 reads,
                 proposal -> null,
                 headers,
-                withoutAuthentication(),
+                access,
                 () -> 1,
                 Runnable::run,
                 store.responseMemory());
@@ -207,6 +256,10 @@ class ServicesTest {
     }
 
     private Access withoutAuthentication() {
+        return access(new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS), TokenProviders.none());
+    }
+
+    private Access access(AuthStore users, TokenProvider tokens) {
         LeaseKeys none = new LeaseKeys() {
             @Override
             public List<ByteString> attachedKeys(long lease) {
@@ -219,8 +272,8 @@ class ServicesTest {
             }
         };
         return new Access(
-                new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS),
-                TokenProviders.none(),
+                users,
+                tokens,
                 new RequestAuthorizer(none),
                 status,
                 new AppliedIndexWaits(status, 1000),
