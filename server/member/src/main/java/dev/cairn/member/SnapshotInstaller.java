@@ -64,9 +64,10 @@ final class SnapshotInstaller {
             retire(parts.store().replace(newer));
         }
         FailPoint.APPLY_AFTER_OPEN_SNAPSHOT.hit();
+        // First, because serializable reads already see the new keys.
+        parts.users().restore();
         parts.lessor().restore();
         parts.store().setLeases(parts.lessor());
-        parts.users().restore();
         parts.alarms().restore();
         parts.cluster().restore();
         parts.snapshots().onInstalled(index);
