@@ -85,7 +85,8 @@ public final class AuthStore {
 
     /**
      * Discards everything and loads the tables, without writing to them: at start, and after a snapshot has replaced
-     * the tables.
+     * the tables. A snapshot stands for entries that are never applied here, so the tokens that these would have
+     * invalidated are invalidated now.
      */
     public void restore() {
         Map<String, User> users = new HashMap<>();
@@ -99,7 +100,25 @@ public final class AuthStore {
         boolean enabled = ON.equals(tables.get(Table.AUTH, ENABLED_KEY));
         // The revision is written by the first change; before that it is 1.
         long loaded = revision == null ? 1 : revision.asReadOnlyByteBuffer().getLong();
+        invalidateTokens(enabled, users);
         snapshot = new AuthSnapshot(enabled, loaded, users, roles);
+    }
+
+    /** Hashes are salted, so they differ also if a user was deleted and added again with the same password. */
+    private void invalidateTokens(boolean enabled, Map<String, User> restored) {
+        if (!snapshot.isEnabled()) {
+            return;
+        }
+        if (!enabled) {
+            tokens.invalidateAll();
+            return;
+        }
+        snapshot.users().forEach((name, before) -> {
+            User after = restored.get(name);
+            if (after == null || !after.getPassword().equals(before.getPassword())) {
+                tokens.invalidateUser(name);
+            }
+        });
     }
 
     /**

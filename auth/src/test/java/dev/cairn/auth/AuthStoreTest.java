@@ -30,21 +30,25 @@ class AuthStoreTest {
     /** Records whose tokens were invalidated; "*" for all. */
     private final List<String> invalidated = new ArrayList<>();
 
-    private final UserTokens tokens = new UserTokens() {
-        @Override
-        public void invalidateUser(String username) {
-            invalidated.add(username);
-        }
-
-        @Override
-        public void invalidateAll() {
-            invalidated.add("*");
-        }
-    };
+    private final UserTokens tokens = recordingIn(invalidated);
 
     private final MemoryTables tables = new MemoryTables();
     private final AuthStore store =
             new AuthStore(tables, password -> ByteString.copyFromUtf8("hash of " + password), tokens);
+
+    private static UserTokens recordingIn(List<String> invalidated) {
+        return new UserTokens() {
+            @Override
+            public void invalidateUser(String username) {
+                invalidated.add(username);
+            }
+
+            @Override
+            public void invalidateAll() {
+                invalidated.add("*");
+            }
+        };
+    }
 
     @BeforeEach
     void open() {
@@ -294,6 +298,35 @@ class AuthStoreTest {
         assertThat(restarted.snapshot().permissionsOf("r1"))
                 .extracting(this::text)
                 .containsExactly("0a");
+    }
+
+    /** Not observed on etcd, which keeps these tokens. */
+    @Test
+    void shouldInvalidateTheTokensThatTheEntriesOfASnapshotWouldHave() throws AuthException {
+        for (String name : List.of("root", "changed", "deleted", "successor", "granted")) {
+            addUser(name, "old");
+        }
+        grantRole("root", "root");
+        store.enable();
+        List<String> lost = new ArrayList<>();
+        AuthStore behind = new AuthStore(tables, ByteString::copyFromUtf8, recordingIn(lost));
+        behind.restore();
+
+        store.changePassword(AuthUserChangePasswordRequest.newBuilder()
+                .setName("changed")
+                .setPassword("new")
+                .build());
+        deleteUser("deleted");
+        deleteUser("successor");
+        addUser("successor", "new");
+        grantRole("granted", "root");
+        behind.restore();
+        assertThat(lost).containsExactlyInAnyOrder("changed", "deleted", "successor");
+
+        lost.clear();
+        store.disable();
+        behind.restore();
+        assertThat(lost).containsExactly("*");
     }
 
     @Test
