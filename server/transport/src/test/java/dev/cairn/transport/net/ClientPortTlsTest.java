@@ -346,6 +346,25 @@ class ClientPortTlsTest {
     }
 
     @Test
+    void shouldRefuseRevokedCertificatesOnSeparateListenersForGrpcAndHttp() throws IOException {
+        Authority.Issued alice = authority.client("alice");
+        Authority.Issued bob = authority.client("bob");
+        authority.writeRevocations(file("crl"), bob);
+        ClientPort port = serve(
+                "--listen-client-http-urls=https://127.0.0.1:" + Ports.next(),
+                "--client-cert-auth",
+                "--trusted-ca-file=" + file("ca"),
+                "--client-crl-file=" + file("crl"));
+        int grpc = number(port, 0);
+        int http = number(port, 1);
+
+        assertThat(who(channel(grpc, authority, alice))).contains("alice");
+        assertThatThrownBy(() -> who(channel(grpc, authority, bob))).hasMessageStartingWith("UNAVAILABLE");
+        assertThat(exchange(context(authority, alice), http)).endsWith("hello");
+        assertThatThrownBy(() -> exchange(context(authority, bob), http)).isInstanceOf(IOException.class);
+    }
+
+    @Test
     void shouldReloadRevocationsAndAuthorities() throws IOException {
         Authority.Issued alice = authority.client("alice");
         Authority.Issued bob = authority.client("bob");
