@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.ParseException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +18,14 @@ import org.jspecify.annotations.Nullable;
 final class FlightRecorder {
     /** Maximum size of a recording on disk. When it is reached, the oldest data is discarded. */
     private static final long BYTES_MAX = 64L << 20;
+
+    /** Recordings are served without a user, and these events may contain passwords and keys. */
+    private static final List<String> SECRET_EVENTS = List.of(
+            "jdk.InitialEnvironmentVariable",
+            "jdk.InitialSystemProperty",
+            "jdk.JVMInformation",
+            "jdk.ProcessStart",
+            "jdk.SystemProcess");
 
     private final Executor executor;
     private final AtomicBoolean busy = new AtomicBoolean();
@@ -54,6 +63,7 @@ final class FlightRecorder {
             Recording recording = null;
             try {
                 recording = new Recording(Configuration.getConfiguration(settings));
+                SECRET_EVENTS.forEach(recording::disable);
                 recording.setToDisk(true);
                 recording.setMaxSize(BYTES_MAX);
                 recording.start();
