@@ -91,6 +91,15 @@ class CommandLinesTest {
         assertThat(withoutLog(ours.err())).contains("--cacert /nope: no such file or directory\n");
     }
 
+    /** etcd compares the addresses literally, and then connects to itself until no descriptor is left. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--listen-addr=0.0.0.0:2379", "--endpoints=0.0.0.0:23790"})
+    void shouldRefuseAGatewayThatReachesItselfThroughAWildcard(String flag) {
+        Command.Result ours = run(Programs.ours(), "gateway start " + flag);
+        assertThat(ours.exit()).isEqualTo(1);
+        assertThat(ours.out()).contains("should not resolve to the gateway listen addr");
+    }
+
     @Test
     void shouldSayThatLeasingIsNotSupported() {
         Command.Result ours = run(Programs.ours(), "grpc-proxy start --experimental-leasing-prefix=x/");

@@ -17,6 +17,8 @@ import dev.cairn.transport.net.EventLoops;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -110,9 +112,9 @@ public final class GatewayCommand implements Subcommand {
             } catch (UnknownNameException e) {
                 return CommandExit.withOutput("failed to resolve endpoint host: " + backend.host() + "\n");
             }
-            if (Integer.toString(backend.port()).equals(listenAddress.port())) {
+            if (backend.port() == listenAddress.number()) {
                 for (InetAddress address : at) {
-                    if (ownAddresses.contains(address)) {
+                    if (reaches(address, ownAddresses)) {
                         return CommandExit.withOutput("SRV or endpoint (" + backend.host() + ":" + backend.port() + "->"
                                 + address.getHostAddress() + ":" + backend.port()
                                 + ") should not resolve to the gateway listen addr (" + listen + ")\n");
@@ -124,6 +126,24 @@ public final class GatewayCommand implements Subcommand {
             return CommandExit.withOutput("no endpoints found\n");
         }
         return serve(new InetSocketAddress(ownAddresses.iterator().next(), listenAddress.number()), backends, values);
+    }
+
+    /** Whether a connection to the address may arrive at a listener. A wildcard stands for all of this machine's. */
+    private static boolean reaches(InetAddress address, Set<InetAddress> listening) {
+        if (address.isAnyLocalAddress()) {
+            return listening.stream().anyMatch(own -> own.isLoopbackAddress() || own.isAnyLocalAddress());
+        }
+        return listening.contains(address)
+                || (listening.stream().anyMatch(InetAddress::isAnyLocalAddress) && isLocal(address));
+    }
+
+    private static boolean isLocal(InetAddress address) {
+        try {
+            return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException e) {
+            // Without a list of interfaces, the gateway starts unchecked.
+            return false;
+        }
     }
 
     private int serve(InetSocketAddress address, List<Backend> backends, FlagValues values)
