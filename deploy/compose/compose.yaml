@@ -21,7 +21,6 @@ x-cluster: &cluster
   ETCD_INITIAL_CLUSTER: infra1=http://infra1:2380,infra2=http://infra2:2380,infra3=http://infra3:2380
   ETCD_INITIAL_CLUSTER_TOKEN: etcd-cluster-1
   ETCD_INITIAL_CLUSTER_STATE: new
-  ETCD_AUTO_REPAIR: "true"
 
 services:
   infra1:

@@ -96,8 +96,6 @@ spec:
             - --initial-cluster=etcd-0=http://etcd-0.etcd.$(POD_NAMESPACE).svc:2380,etcd-1=http://etcd-1.etcd.$(POD_NAMESPACE).svc:2380,etcd-2=http://etcd-2.etcd.$(POD_NAMESPACE).svc:2380
             - --initial-cluster-token=etcd-cluster-1
             - --initial-cluster-state=new
-            # A member whose volume is damaged or new has itself replaced: docs/recovery.md.
-            - --auto-repair
           env:
             - name: POD_NAME
               valueFrom:
