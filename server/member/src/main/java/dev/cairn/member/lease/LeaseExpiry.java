@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  * Proposes revocations of expired leases and checkpoints of long ones, as the lessor reports them. Thread-safe.
  *
  * <p><b>Pace.</b> Revocations are proposed in rounds. A round ends when all its proposals are applied or have failed;
- * then no revocation is proposed for as long as the round took. So at most {@value #ROUND_MAX} revocations are ahead of
+ * then no revocation is proposed for as long as the round took, up to a second. So at most {@value #ROUND_MAX} revocations are ahead of
  * a client's request, and expiry takes at most half of the member's time, however fast its disk and its peers are. A
  * million leases that expire together are revoked as fast as this allows. (etcd revokes 1,000 leases per second,
  * whatever the load.)
@@ -34,6 +34,9 @@ public final class LeaseExpiry implements ExpirySink {
     static final int ROUND_MAX = 256;
     /** The minimum pause, so that a revocation that fails at once is not retried immediately. */
     private static final long PAUSE_MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    /** The longest pause. A round that took longer has waited for an outage, which the pause must not double. */
+    private static final long PAUSE_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int CHECKPOINTS_IN_FLIGHT_MAX = 1000;
 
@@ -167,7 +170,7 @@ public final class LeaseExpiry implements ExpirySink {
                 return false;
             }
             entered = 0;
-            pauseEndNanos = nowNanos + Math.max(PAUSE_MIN_NANOS, nowNanos - begunNanos);
+            pauseEndNanos = nowNanos + Math.min(PAUSE_MAX_NANOS, Math.max(PAUSE_MIN_NANOS, nowNanos - begunNanos));
             return true;
         }
 

@@ -58,6 +58,14 @@ class LeaseExpiryTest {
     }
 
     @Test
+    void shouldPauseForASecondAtMostAfterAnOutage() {
+        startRound();
+        now += 60_000 * MILLISECOND;
+        settle(LeaseExpiry.ROUND_MAX);
+        assertThat(expiry.roomAtNanos()).isEqualTo(now + 1000 * MILLISECOND);
+    }
+
+    @Test
     void shouldPauseAfterImmediateRefusals() {
         startRound();
         while (!proposed.isEmpty()) {
