@@ -76,6 +76,10 @@ final class LeaseScenario {
         long asked = nowNanos;
         schedule.start("renew", () -> renew(1, asked));
         if (schedule.oneIn(2)) {
+            // This caller was paused after it had read the clock.
+            schedule.start("renew late", () -> renew(1, asked - SECOND));
+        }
+        if (schedule.oneIn(2)) {
             apply.execute(() -> grant(2));
             schedule.start("renew again", () -> renew(2, nowNanos));
         }
@@ -120,7 +124,7 @@ final class LeaseScenario {
     private void renew(long lease, long asked) {
         Renewal.State state = lessor.renew(lease, asked).state();
         if (state == Renewal.State.RENEWED) {
-            renewedNanos.put(lease, asked);
+            renewedNanos.merge(lease, asked, Math::max);
         } else if (state == Renewal.State.EXPIRED) {
             assertThat(lease).as("the lease that has expired").isEqualTo(1);
             unsettled.add(lease);

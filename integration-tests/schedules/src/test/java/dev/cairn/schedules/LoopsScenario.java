@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Clients propose and read while the loops move to separate threads, and afterwards, when every thread with input runs
+ * Clients propose, read and renew while the loops move to separate threads, and afterwards, when every thread with input runs
  * the Raft loop. Meanwhile the log's helper prepares segments.
  */
 final class LoopsScenario {
@@ -42,6 +42,12 @@ final class LoopsScenario {
                 if ((requests & 4) != 0) {
                     member.put(client + client, valueBytes);
                 }
+            });
+        }
+        if (schedule.oneIn(2)) {
+            schedule.start("renewal", () -> {
+                member.put("c", 1);
+                member.awaitCommitted("c");
             });
         }
         schedule.awaitIdle();

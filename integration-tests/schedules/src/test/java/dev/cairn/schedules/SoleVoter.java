@@ -3,6 +3,7 @@ package dev.cairn.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.member.api.Completion;
 import dev.cairn.member.loop.LogLoop;
 import dev.cairn.member.loop.LoopThreads;
 import dev.cairn.member.loop.MemberLoops;
@@ -113,10 +114,19 @@ final class SoleVoter {
 
     /** A linearizable read, which must see all puts that were answered before. */
     void read(String name) {
+        reads.awaitRound(expectCurrent("read " + name));
+    }
+
+    /** The wait of a renewal at a leader that a quorum has just confirmed, which needs no round. */
+    void awaitCommitted(String name) {
+        reads.awaitConfirmedWithin(Long.MAX_VALUE, expectCurrent("renewal " + name));
+    }
+
+    private Completion<Long> expectCurrent(String request) {
         long least = acknowledged;
-        reads.awaitRound(answers.expect(
-                "read " + name,
-                index -> assertThat(store.currentRevision()).as("no stale read").isGreaterThanOrEqualTo(least)));
+        return answers.expect(
+                request,
+                index -> assertThat(store.currentRevision()).as("no stale read").isGreaterThanOrEqualTo(least));
     }
 
     /** Stops in the order of the server. */
