@@ -79,7 +79,7 @@ public final class HistoryReader {
         }
     }
 
-    private static void collect(ReadView view, Revision start, Piece piece) {
+    private void collect(ReadView view, Revision start, Piece piece) {
         OverlayGeneration active = view.overlay().active();
         OverlayGeneration frozen = view.overlay().frozen();
         Revision firstFrozen = frozen == null ? null : frozen.changes().firstRevision();
@@ -97,7 +97,7 @@ public final class HistoryReader {
         }
     }
 
-    private static boolean collectStored(ReadView view, Revision start, @Nullable Revision end, Piece piece) {
+    private boolean collectStored(ReadView view, Revision start, @Nullable Revision end, Piece piece) {
         try (Cursor cursor = view.txn().cursor(Layout.REV)) {
             boolean found = cursor.seek(Layout.revisionKey(start));
             while (found) {
@@ -118,7 +118,7 @@ public final class HistoryReader {
         }
     }
 
-    private static boolean collectRecent(ReadView view, OverlayGeneration generation, Revision start, Piece piece) {
+    private boolean collectRecent(ReadView view, OverlayGeneration generation, Revision start, Piece piece) {
         ChangeList.Cursor changes = generation.changes().from(start);
         for (Version version = changes.next(); version != null; version = changes.next()) {
             if (!piece.takes(version.revision())) {
@@ -141,7 +141,7 @@ public final class HistoryReader {
         return true;
     }
 
-    private static Event event(ReadView view, Revision at, ByteBuffer encoded) {
+    private Event event(ReadView view, Revision at, ByteBuffer encoded) {
         RevisionRecord record = RevisionRecord.decode(at, encoded);
         ByteString key = record.fields().key();
         ByteString eventKeyValue =
@@ -152,13 +152,16 @@ public final class HistoryReader {
 
     /**
      * The key's version before a main revision that may have changed it more than once; null when the key did not exist
-     * then.
+     * then, or when a compaction at this revision or a later one has removed the changes that lead there.
      */
-    private static @Nullable Revision beforeRevision(ReadView view, Revision at, @Nullable Revision previous) {
+    private @Nullable Revision beforeRevision(ReadView view, Revision at, @Nullable Revision previous) {
         Revision before = previous;
         while (before != null && before.main() == at.main()) {
             ByteBuffer record = view.record(before);
             if (record == null) {
+                if (at.main() <= state.compacted()) {
+                    return null;
+                }
                 throw view.damaged("a key refers to revision " + before + ", which is missing");
             }
             before = RevisionRecord.isPreviousTombstone(record) ? null : RevisionRecord.previousOf(record);
