@@ -299,7 +299,7 @@ final class WatchHub {
             for (Watcher watcher : all) {
                 boolean untouched = refused
                         ? !watcher.caller().token().equals(caller.token())
-                        : response.getCompactRevision() > 0 && watcher.next() > response.getCompactRevision();
+                        : response.getCompactRevision() > 0 && watcher.next() >= response.getCompactRevision();
                 if (untouched) {
                     others.add(watcher);
                 } else {

@@ -313,6 +313,45 @@ class GrpcProxyTest {
     }
 
     @Test
+    void shouldKeepAWatcherThatStartsAtTheCompactedRevision() throws Exception {
+        start(false);
+        Client late = new Client().watch(3);
+        FakeMember.Watch shared = member().nextWatch();
+        shared.created(10);
+        assertThat(late.next().getCreated()).isTrue();
+        Client inTime = new Client().watch(5);
+        assertThat(inTime.next().getCreated()).isTrue();
+        shared.answers()
+                .onNext(WatchResponse.newBuilder()
+                        .setCanceled(true)
+                        .setCompactRevision(5)
+                        .build());
+
+        assertThat(late.next().getCanceled()).isTrue();
+        FakeMember.Watch own = member().nextWatch();
+        assertThat(own.request().getStartRevision()).isEqualTo(5);
+        own.created(10);
+        own.answers().onNext(event(5));
+        assertThat(inTime.next().getEventsCount()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldServeAStreamAfterANegativeStartAndTheCancellationOfAnUnknownWatcher() throws Exception {
+        start(false);
+        Client client = new Client().watch(-1);
+        WatchResponse refusal = client.next();
+        assertThat(refusal.getCanceled()).isTrue();
+        assertThat(refusal.getWatchId()).isEqualTo(-1);
+        client.requests.onNext(WatchRequest.newBuilder()
+                .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(8))
+                .build());
+
+        client.watch(0);
+        member().nextWatch().created(10);
+        assertThat(client.next().getCreated()).isTrue();
+    }
+
+    @Test
     void shouldEndStreamsThatWantALeader() throws Exception {
         start(false);
         FakeMember.Watch leader = member().nextLeaderWatch();
