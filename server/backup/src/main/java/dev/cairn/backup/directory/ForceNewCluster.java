@@ -29,36 +29,38 @@ public final class ForceNewCluster {
 
     /**
      * Returns the entries to append to the log, which remove all other members; none when there are no others.
+     * A member is removed even if an unapplied entry removes it too, because that entry may be uncommitted or refused.
      *
      * @param applied the members according to the store
      * @param unapplied the entries after the applied index
-     * @throws StartException when this member is a learner, so that no voter would be left
+     * @throws StartException when this member is a learner or its log removes it, so that it would not be left as the
+     *     only voter
      */
     public static List<Entry> entries(Cluster.View applied, List<Entry> unapplied, long self, long term, long lastIndex)
             throws StartException {
         Member member = applied.member(self);
-        boolean learner = member != null && member.learner();
+        boolean voter = member != null && !member.learner();
+        boolean removed = false;
         TreeSet<Long> others = new TreeSet<>(Long::compareUnsigned);
         applied.members().stream().map(Member::id).forEach(others::add);
         for (Entry entry : unapplied) {
             if (entry.type() == EntryType.CONF_CHANGE) {
                 ConfChange change = ConfChangeFormat.decode(entry.data());
-                learner &= change.nodeId() != self || change.type() != ConfChangeType.ADD_NODE;
-                switch (change.type()) {
-                    case ADD_NODE, ADD_LEARNER_NODE -> others.add(change.nodeId());
-                    case REMOVE_NODE -> others.remove(change.nodeId());
-                    case UPDATE_NODE -> {
-                        // Does not add or remove a member.
-                    }
+                voter |= change.nodeId() == self && change.type() == ConfChangeType.ADD_NODE;
+                removed |= change.nodeId() == self && change.type() == ConfChangeType.REMOVE_NODE;
+                if (change.type() == ConfChangeType.ADD_NODE || change.type() == ConfChangeType.ADD_LEARNER_NODE) {
+                    others.add(change.nodeId());
                 }
             }
         }
-        if (learner) {
-            throw new StartException("--force-new-cluster needs a voter, and this member is a learner;"
-                    + " use 'etcdutl recover'; see " + Runbook.LOST_QUORUM.link());
-        }
         others.remove(self);
         others.remove(0L);
+        // The removal of the only member is refused when it is applied.
+        if (!voter || (removed && !others.isEmpty())) {
+            throw new StartException("--force-new-cluster needs a voter, and "
+                    + (voter ? "the log removes this member" : "this member is a learner or has not joined yet")
+                    + "; use 'etcdutl recover'; see " + Runbook.LOST_QUORUM.link());
+        }
         List<Entry> entries = new ArrayList<>();
         for (long other : others) {
             ConfChange change = new ConfChange(0, ConfChangeType.REMOVE_NODE, other, ByteString.EMPTY);

@@ -28,13 +28,14 @@ class ForceNewClusterTest {
 
         List<Entry> forced = ForceNewCluster.entries(applied, unapplied, 1, 5, 13);
 
-        assertThat(forced).extracting(Entry::index).containsExactly(14L, 15L);
+        assertThat(forced).extracting(Entry::index).containsExactly(14L, 15L, 16L);
         assertThat(forced).extracting(Entry::term).containsOnly(5L);
         assertThat(forced)
                 .extracting(entry -> ConfChangeFormat.decode(entry.data()))
                 .extracting(ConfChange::type, ConfChange::nodeId)
                 .containsExactly(
                         org.assertj.core.groups.Tuple.tuple(ConfChangeType.REMOVE_NODE, 2L),
+                        org.assertj.core.groups.Tuple.tuple(ConfChangeType.REMOVE_NODE, 3L),
                         org.assertj.core.groups.Tuple.tuple(ConfChangeType.REMOVE_NODE, 4L));
     }
 
@@ -43,6 +44,34 @@ class ForceNewClusterTest {
         Cluster.View applied = new Cluster.View(List.of(member(1)), Set.of(), null, null);
 
         assertThat(ForceNewCluster.entries(applied, List.of(), 1, 5, 13)).isEmpty();
+    }
+
+    /** Without an entry to append, the start would not commit the log, and the other member would stay. */
+    @Test
+    void shouldRemoveAMemberWhoseRemovalIsNotCommitted() throws StartException {
+        Cluster.View applied = new Cluster.View(List.of(member(1), member(2)), Set.of(), null, null);
+
+        assertThat(ForceNewCluster.entries(applied, List.of(change(13, ConfChangeType.REMOVE_NODE, 2)), 1, 5, 13))
+                .extracting(entry -> ConfChangeFormat.decode(entry.data()).nodeId())
+                .containsExactly(2L);
+    }
+
+    @Test
+    void shouldRefuseAMemberThatItsLogRemoves() {
+        Cluster.View applied = new Cluster.View(List.of(member(1), member(2)), Set.of(), null, null);
+        List<Entry> unapplied = List.of(change(13, ConfChangeType.REMOVE_NODE, 1));
+
+        assertThatThrownBy(() -> ForceNewCluster.entries(applied, unapplied, 1, 5, 13))
+                .hasMessageContaining("etcdutl recover");
+    }
+
+    @Test
+    void shouldRefuseALearnerThatHasNotAppliedItsAddition() {
+        Cluster.View applied = new Cluster.View(List.of(member(1)), Set.of(), null, null);
+        List<Entry> unapplied = List.of(change(13, ConfChangeType.ADD_LEARNER_NODE, 2));
+
+        assertThatThrownBy(() -> ForceNewCluster.entries(applied, unapplied, 2, 5, 13))
+                .hasMessageContaining("etcdutl recover");
     }
 
     @Test
