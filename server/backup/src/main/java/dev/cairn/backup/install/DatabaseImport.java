@@ -41,8 +41,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Promoted learners.</b> etcd 3.5.1 to 3.5.19 did not write a promotion to the {@code members} bucket, and later
  * releases did not correct it. A learner in that bucket that {@code meta/confState} lists as a voter has been promoted,
- * and is imported as a voter. {@code confState} is used for nothing else: in a directory that etcd's tool has restored
+ * and is imported as a voter. {@code confState} alone removes no member: in a directory that etcd's tool has restored
  * from a snapshot, it describes the former cluster until the first change of members.
+ *
+ * <p><b>Former members.</b> etcd before 3.5.26 may leave members in that bucket that the Raft group no longer has. They
+ * would count for the quorum here. So a member is left out if the Raft log does not have it and {@code confState} does
+ * not list it as a voter.
  *
  * <p><b>Quotas.</b> Backups of earlier releases hold quotas as in force. If etcd has applied entries to such a
  * database, it has ignored them, so they are imported as suspended.
@@ -84,10 +88,15 @@ public final class DatabaseImport {
      * @return the last log entry that the database includes
      */
     public static AppliedState run(Path database, StoreOptions into) throws IOException {
+        return run(database, into, IdSet.EMPTY);
+    }
+
+    /** @param logged the members according to the Raft log, at the index of the database; empty if they are unknown */
+    static AppliedState run(Path database, StoreOptions into, IdSet logged) throws IOException {
         try (BoltFile file = BoltFile.open(database)) {
             checkVersion(database, file);
             try (StoreLoader loader = StoreLoader.open(into)) {
-                return new DatabaseImport(database, file, loader).run();
+                return new DatabaseImport(database, file, loader).run(logged);
             }
         } catch (BackendException e) {
             throw new IOException("failed to import " + database + ": " + e.getMessage(), e);
@@ -136,7 +145,7 @@ public final class DatabaseImport {
         }
     }
 
-    private AppliedState run() throws IOException {
+    private AppliedState run(IdSet logged) throws IOException {
         for (String unknown : unknownBuckets()) {
             LOG.atWarn()
                     .setMessage("skipped unknown bucket of database")
@@ -149,11 +158,10 @@ public final class DatabaseImport {
             BoltBucket bucket = file.root().bucket(table.bucket());
             if (table == Table.CLUSTER && hasEtcdApplied()) {
                 importWithSuspendedQuotas(bucket);
+            } else if (table == Table.MEMBERS) {
+                each(bucket, (key, value) -> importMember(key, value, voters, logged));
             } else {
-                each(
-                        bucket,
-                        (key, value) ->
-                                loader.pair(table, key, table == Table.MEMBERS ? promoted(value, voters) : value));
+                each(bucket, (key, value) -> loader.pair(table, key, value));
             }
         }
         DiskReserve reserve = DiskReserve.before(database.toAbsolutePath().resolveSibling("."), file.sizeBytes());
@@ -207,14 +215,27 @@ public final class DatabaseImport {
         }
     }
 
-    /** The record of a member, changed to a voter if it is a learner in this set. */
-    private byte[] promoted(byte[] json, IdSet voters) throws IOException {
+    private void importMember(byte[] key, byte[] json, IdSet voters, IdSet logged) throws IOException {
         Member member;
         try {
             member = MemberFormat.decode(ByteString.copyFrom(json));
         } catch (IOException e) {
             throw new IOException(database + ", bucket members: " + e.getMessage(), e);
         }
+        if (logged.isEmpty() || logged.contains(member.id()) || voters.contains(member.id())) {
+            loader.pair(Table.MEMBERS, key, promoted(member, json, voters));
+            return;
+        }
+        LOG.atWarn()
+                .setMessage("database lists a former member due to a bug in etcd before 3.5.26; not imported")
+                .addKeyValue("path", database)
+                .addKeyValue("member-id", MemberIdentity.hex(member.id()))
+                .addKeyValue("peer-urls", member.peerUrls())
+                .log();
+    }
+
+    /** The record of a member, changed to a voter if it is a learner in this set. */
+    private byte[] promoted(Member member, byte[] json, IdSet voters) {
         if (!member.learner() || !voters.contains(member.id())) {
             return json;
         }

@@ -201,7 +201,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
             StoreReplacement store = null;
             boolean sound = false;
             try {
-                DatabaseImport.run(database, staging.options(directory));
+                DatabaseImport.run(database, staging.options(directory), LoggedMembers.of(metadata));
                 store = StoreReplacement.open(staging.options(directory));
                 check(database, store, metadata);
                 sound = true;

@@ -17,6 +17,7 @@ import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.wal.EntrySink;
@@ -112,7 +113,7 @@ public final class StoreRecovery {
                 .addKeyValue("snapshot-index", start.index())
                 .addKeyValue("applied-index", applied)
                 .log();
-        importReceived(received, start.index());
+        importReceived(received, start);
         RetiredFile.deleteIfExists(received);
         return MvccStore.open(options);
     }
@@ -131,7 +132,7 @@ public final class StoreRecovery {
                 .setMessage("taking over the data directory of etcd")
                 .addKeyValue("database", snap.resolve(DATABASE))
                 .log();
-        checkLog(start);
+        LoggedMembers members = readLog(start);
         checkNoV2Keys();
         Path database = snap.resolve(DATABASE);
         long applied = DatabaseImport.appliedIndex(database);
@@ -145,12 +146,14 @@ public final class StoreRecovery {
             }
             database = received;
         }
-        importDatabase(database, applied < start.index() ? start.index() : applied);
+        long index = Math.max(applied, start.index());
+        importDatabase(database, index, members.at(index));
     }
 
     /** A running etcd holds the locks of its log. Keys of the v2 API are only in the log until the next snapshot. */
-    private void checkLog(SnapshotMetadata start) throws IOException, StartException {
-        V2Writes v2 = new V2Writes();
+    private LoggedMembers readLog(SnapshotMetadata start) throws IOException, StartException {
+        LoggedMembers members = new LoggedMembers(start);
+        V2Writes v2 = new V2Writes(members);
         try {
             WalReader.openForAppend(wal, start.index(), start.term()).close();
         } catch (WalException.Locked e) {
@@ -166,20 +169,29 @@ public final class StoreRecovery {
             throw new StartException("the log contains writes of the v2 API, whose keys would be lost; with etcd 3.5,"
                     + " copy or remove the keys, then restart it once with --snapshot-count=1");
         }
+        return members;
     }
 
+    /** Looks for writes of the v2 API, and passes all entries on. */
     private static final class V2Writes implements EntrySink {
+        private final EntrySink next;
         private boolean found;
+
+        V2Writes(EntrySink next) {
+            this.next = next;
+        }
 
         @Override
         public void entry(Entry entry) {
             V2Entry request = V2Entry.of(entry);
             found |= request != null && request.writesKey();
+            next.entry(entry);
         }
 
         @Override
         public void restart() {
             found = false;
+            next.restart();
         }
     }
 
@@ -227,9 +239,9 @@ public final class StoreRecovery {
     }
 
     /** The file was imported once when it arrived, so content that cannot be imported now has been damaged since. */
-    private void importReceived(Path database, long index) throws IOException, DamagedMemberException {
+    private void importReceived(Path database, SnapshotMetadata snapshot) throws IOException, DamagedMemberException {
         try {
-            importDatabase(database, index);
+            importDatabase(database, snapshot.index(), LoggedMembers.of(snapshot));
         } catch (IOException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             if (cause instanceof BoltException || cause instanceof InvalidContentException) {
@@ -239,9 +251,9 @@ public final class StoreRecovery {
         }
     }
 
-    private void importDatabase(Path database, long index) throws IOException {
+    private void importDatabase(Path database, long index, IdSet members) throws IOException {
         Path directory = staging.create();
-        AppliedState applied = DatabaseImport.run(database, staging.options(directory));
+        AppliedState applied = DatabaseImport.run(database, staging.options(directory), members);
         if (applied.index() != index) {
             throw new IOException(
                     "database " + database + " has applied index " + applied.index() + ", expected " + index);

@@ -6,6 +6,10 @@ import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltFormat;
 import dev.cairn.bbolt.BoltPlan;
 import dev.cairn.bbolt.BoltWriter;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.Tables;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.io.IOException;
@@ -14,6 +18,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -53,6 +58,13 @@ final class Databases {
             return put(bucket, key, value.getBytes(UTF_8));
         }
 
+        Content voter(long id) {
+            return put(
+                    "members",
+                    Long.toHexString(id),
+                    "{\"id\":" + id + ",\"peerURLs\":[\"http://127.0.0.1:" + id + "\"]}");
+        }
+
         Path write(Path file) throws IOException {
             BoltPlan plan = new BoltPlan(BoltFormat.DEFAULT_PAGE_BYTES);
             buckets.forEach((name, pairs) -> {
@@ -89,6 +101,11 @@ final class Databases {
                 .put("meta", "consistent_index", number(appliedIndex))
                 .put("meta", "term", number(3))
                 .put("meta", "storageVersion", "3.7.0");
+    }
+
+    static List<Long> memberIds(Tables tables) {
+        return new Cluster(new MemberIdentity(1, 17), tables)
+                .view().members().stream().map(Member::id).toList();
     }
 
     static byte[] keyValue(String key, long revision, String value) {

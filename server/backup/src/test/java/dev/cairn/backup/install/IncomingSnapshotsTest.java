@@ -10,6 +10,7 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.raft.message.ConfState;
+import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
@@ -99,6 +100,21 @@ class IncomingSnapshotsTest {
         }
         incoming.installed(255);
         assertThat(left()).filteredOn(name -> name.startsWith("snap")).isEmpty();
+    }
+
+    @Test
+    void shouldImportOnlyTheMembersOfTheMessage() throws Exception {
+        Path database = Databases.member(255, 1).voter(18).voter(19).write(directory.resolve("made"));
+        ConfState members = new ConfState(IdSet.of(17), IdSet.of(19), IdSet.EMPTY, IdSet.EMPTY, false);
+        SnapshotMetadata place = new SnapshotMetadata(members, 255, 3);
+        SnapshotSink sink = incoming.receive(Message.builder(MessageType.SNAP)
+                .snapshot(new Snapshot(ByteString.EMPTY, place))
+                .build());
+        sink.write(ByteBuffer.wrap(Files.readAllBytes(database)));
+        sink.commit();
+        try (StoreReplacement store = incoming.take(place)) {
+            assertThat(Databases.memberIds(store.tables())).containsExactly(17L, 19L);
+        }
     }
 
     @Test

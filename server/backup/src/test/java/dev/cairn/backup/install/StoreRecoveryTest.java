@@ -9,6 +9,9 @@ import dev.cairn.fixtures.LogInMemory;
 import dev.cairn.member.api.StartException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.ConfChangeFormat;
+import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
@@ -105,6 +108,64 @@ class StoreRecoveryTest {
         assertThat(snap.resolve("db")).doesNotExist();
         assertThat(snap.resolve("db.taken-over")).exists();
         assertRecovered(40, 20);
+    }
+
+    /**
+     * The log knows nothing of 18. It adds 19, and adds and removes 20. The removal of 17 was refused, as the
+     * {@code confState} of the database shows. The removal of 19 is not applied yet.
+     */
+    @Test
+    void shouldImportOnlyTheMembersThatTheLogHas() throws Exception {
+        try (WalWriter log = log(35)) {
+            log.saveSnapshot(place(35));
+            log.append(
+                    List.of(
+                            change(36, ConfChangeType.REMOVE_NODE, 17),
+                            change(37, ConfChangeType.ADD_NODE, 19),
+                            change(38, ConfChangeType.ADD_LEARNER_NODE, 20),
+                            change(39, ConfChangeType.REMOVE_NODE, 20),
+                            change(40, ConfChangeType.REMOVE_NODE, 19)),
+                    new HardState(3, 17, 40));
+            log.sync();
+        }
+        Databases.member(39, 1).voter(18).voter(19).voter(20).write(snap.resolve("db"));
+        try (MvccStore store = open()) {
+            assertThat(Databases.memberIds(store)).containsExactly(17L, 19L);
+        }
+    }
+
+    /** The snapshot records of etcd 3.4 name no members. */
+    @Test
+    void shouldImportAllMembersIfTheLogDoesNotNameThem() throws Exception {
+        try (WalWriter log = log(35)) {
+            log.saveSnapshot(new SnapshotMetadata(ConfState.EMPTY, 35, 3));
+            log.append(List.of(change(36, ConfChangeType.ADD_NODE, 19)), new HardState(3, 17, 36));
+            log.sync();
+        }
+        Databases.member(36, 1).voter(18).voter(19).write(snap.resolve("db"));
+        try (MvccStore store = open()) {
+            assertThat(Databases.memberIds(store)).containsExactly(17L, 18L, 19L);
+        }
+    }
+
+    @Test
+    void shouldImportOnlyTheMembersOfAReceivedSnapshot() throws Exception {
+        makeStore(40);
+        try (WalWriter log = log(50)) {
+            log.saveSnapshot(place(400));
+            log.append(List.of(), new HardState(3, 17, 400));
+            log.sync();
+        }
+        Databases.member(400, 1).voter(18).write(snap.resolve("0000000000000190.snap.db"));
+        try (MvccStore store = open()) {
+            assertThat(store.appliedState().index()).isEqualTo(400);
+            assertThat(Databases.memberIds(store)).containsExactly(17L);
+        }
+    }
+
+    private static Entry change(long index, ConfChangeType type, long member) {
+        ByteString data = ConfChangeFormat.encode(new ConfChange(0, type, member, ByteString.EMPTY));
+        return new Entry(3, index, EntryType.CONF_CHANGE, data);
     }
 
     @Test
