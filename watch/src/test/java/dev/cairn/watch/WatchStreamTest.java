@@ -176,6 +176,19 @@ class WatchStreamTest {
     }
 
     @Test
+    void shouldKeepAStartInTheFutureWhenTheStoreIsReplaced() {
+        create(request -> request.setStartRevision(4).setProgressNotify(true));
+        put("a", "1");
+        hub.onRestore();
+        assertThat(run()).isEmpty();
+        put("a", "2");
+        assertThat(run()).isEmpty();
+        assertThat(askProgress()).isEmpty();
+        put("a", "3");
+        assertThat(only(run()).getEvents(0).getKv().getModRevision()).isEqualTo(4);
+    }
+
+    @Test
     void shouldCancelWatcherWhoseStartIsCompacted() {
         put("a", "1");
         put("a", "2");

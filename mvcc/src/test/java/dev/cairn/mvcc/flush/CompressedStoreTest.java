@@ -10,16 +10,19 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.ForwardingBackend;
+import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.format.DictionaryTable;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionWriter;
+import dev.cairn.mvcc.snapshot.StoreCopies;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.mvcc.store.StoreInternals;
 import dev.cairn.mvcc.testing.Documents;
 import dev.cairn.mvcc.testing.StoreCheck;
 import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
@@ -188,6 +191,32 @@ class CompressedStoreTest {
         }
 
         assertThat(store.hashKv(0).hash()).isEqualTo((int) crc.getValue());
+    }
+
+    /** The replacement comes between two steps of the recompression, which releases the lock after each. */
+    @Test
+    void shouldKeepAStoreThatArrivesDuringARecompression(@TempDir Path aside) throws Exception {
+        putAll(0);
+        putAll(0);
+        MvccStore follower = store;
+        StoreState state = StoreInternals.state(follower);
+        store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
+        try (MvccStore leader = store;
+                RevisionWriter writer = new RevisionWriter(state.failure(), true)) {
+            putAll(1);
+            store = follower;
+            Recompression recompression = new Recompression(state, writer);
+            assertThat(recompression.step()).isTrue();
+            follower.replace(StoreCopies.copy(leader, StoreOptions.lmdbWithoutSync(aside.resolve("store"), 0)))
+                    .close();
+            boolean more = true;
+            while (more) {
+                more = recompression.step();
+            }
+            assertContent();
+            follower.defragment();
+            assertThat(follower.hashKv(0)).isEqualTo(leader.hashKv(0));
+        }
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,25 @@ class BackendQuotaTest {
         assertThat(quota.hasRoomFor(txn)).isFalse();
         inUse--;
         assertThat(quota.hasRoomFor(txn)).isTrue();
+    }
+
+    @Test
+    void shouldCountNestedPutsAndAdmitTransactionsWithoutAny() {
+        BackendQuota quota = new BackendQuota(1000, () -> 5000);
+        RequestOp.Builder write = RequestOp.newBuilder().setRequestPut(put(1).getPut());
+        RequestOp.Builder read = RequestOp.newBuilder().setRequestRange(RangeRequest.getDefaultInstance());
+        assertThat(quota.hasRoomFor(nested(write))).isFalse();
+        assertThat(BackendQuota.isLimited(nested(write))).isTrue();
+        assertThat(quota.hasRoomFor(nested(read))).isTrue();
+        assertThat(BackendQuota.isLimited(nested(read))).isFalse();
+    }
+
+    private static InternalRaftRequest nested(RequestOp.Builder operation) {
+        TxnRequest.Builder inner = TxnRequest.newBuilder().addFailure(operation);
+        return InternalRaftRequest.newBuilder()
+                .setTxn(TxnRequest.newBuilder()
+                        .addSuccess(RequestOp.newBuilder().setRequestTxn(inner)))
+                .build();
     }
 
     @Test

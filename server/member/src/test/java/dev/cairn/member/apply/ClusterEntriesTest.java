@@ -154,6 +154,22 @@ class ClusterEntriesTest {
     }
 
     @Test
+    void shouldKeepALearnerWhosePeerUrlsChange() {
+        change(ConfChangeType.ADD_LEARNER_NODE, member(3, true));
+        List<String> urls = List.of("http://127.0.0.1:33");
+        change(ConfChangeType.UPDATE_NODE, new Member(3, urls, false, "", List.of()));
+        assertThat(reloaded().member(3)).isEqualTo(member(3, true).withPeerUrls(urls));
+    }
+
+    @Test
+    void shouldRefuseToPromoteOrUpdateAnUnknownMember() {
+        change(ConfChangeType.ADD_NODE, 3, MemberFormat.encodeChange(new MemberFormat.Change(member(3, false), true)));
+        change(ConfChangeType.UPDATE_NODE, member(3, false));
+        assertThat(events).containsExactly("change MEMBER_NOT_FOUND", "change MEMBER_NOT_FOUND");
+        assertThat(reloaded().member(3)).isNull();
+    }
+
+    @Test
     void shouldUpdatePeerUrlsUnlessAnotherMemberHasThem() {
         Member moved = new Member(OTHER, List.of("http://new:2"), false, "", List.of());
         change(ConfChangeType.UPDATE_NODE, moved);

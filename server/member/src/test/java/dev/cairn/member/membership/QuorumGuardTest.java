@@ -49,6 +49,25 @@ class QuorumGuardTest {
     }
 
     @Test
+    void shouldGrowWithoutAMemberThatTheNewQuorumDoesNotNeed() {
+        QuorumGuard guard = new QuorumGuard(1, new PeerActivity() {
+            @Override
+            public boolean isActive(long memberId) {
+                return memberId != 2;
+            }
+
+            @Override
+            public boolean isActiveSince(long memberId, long nanos) {
+                return isActive(memberId);
+            }
+        });
+        assertThat(guard.refuseAdd(view(started(1), started(2), started(3), started(4)), false, NOW))
+                .isNull();
+        assertThat(guard.refuseAdd(view(started(1), started(2), started(3)), false, NOW))
+                .isEqualTo(EtcdError.UNHEALTHY);
+    }
+
+    @Test
     void shouldRefuseToRemoveMembersNeededForTheQuorum() {
         QuorumGuard alone = new QuorumGuard(1, PeerActivity.NONE);
         assertThat(alone.refuseRemove(view(started(1)), 1, NOW)).isEqualTo(EtcdError.MEMBER_NOT_ENOUGH_STARTED);
