@@ -32,8 +32,8 @@ public interface Flusher {
     long durableIndex();
 
     /**
-     * Changes with each part of a long entry, and with each step of a defragmentation for which this thread waits. So a
-     * thread that is stuck elsewhere does not seem to advance.
+     * Changes with each step of a long entry, of a flush that this thread writes, and of a flush or defragmentation for
+     * which it waits. So a thread that is stuck elsewhere does not seem to advance.
      */
     long longWorkSteps(Thread thread);
 }

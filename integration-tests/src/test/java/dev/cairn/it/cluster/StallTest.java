@@ -1,20 +1,37 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchGrpc;
+import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.CallOptions;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,6 +96,65 @@ class StallTest {
             assertThat(stuck.page("/readyz")).contains("etcd-apply has made no progress");
             group.ctlUntilDone((leader + 1) % 3, "put", "a", "c");
         }
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldNotReportALongTurnThatAppliesEntries() {
+        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory, "--election-timeout=500")
+                .withFailPoints()) {
+            server.start();
+            try (Client client = new Client(server)) {
+                long first = client.revision();
+                FailPointControl.set(server, "beforeApplyOneEntryNormal", "sleep(200)");
+                List<Future<?>> puts = new ArrayList<>();
+                for (int i = 0; i < 40; i++) {
+                    puts.add(KVGrpc.newFutureStub(client.channel())
+                            .put(PutRequest.newBuilder().setKey(bytes("a")).build()));
+                }
+                // The last ones may time out.
+                server.await("all puts", Group.LIMIT, () -> puts.stream().allMatch(Future::isDone));
+                assertThat(client.revision()).isGreaterThan(first + 10);
+            }
+            assertThat(server.log()).doesNotContain("loop makes no progress");
+        }
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldEndWatchesThatRequireALeaderAndFailHealthUntilTheDiskRecovers() {
+        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory, "--election-timeout=500")
+                .withFailPoints()) {
+            server.start();
+            try (Client client = new Client(server)) {
+                Supplier<ServingStatus> health = () -> HealthGrpc.newBlockingStub(client.channel())
+                        .check(HealthCheckRequest.getDefaultInstance())
+                        .getStatus();
+                Iterator<WatchResponse> watch = watchWithLeader(client);
+                assertThat(watch.next().getCreated()).isTrue();
+                FailPointControl.set(server, "raftBeforeSave", "1*sleep(\"10s\")");
+                putWithoutResponse(server);
+
+                assertThatThrownBy(watch::next).hasMessageContaining("etcdserver: no leader");
+                assertThatThrownBy(() -> watchWithLeader(client).next()).hasMessageContaining("etcdserver: no leader");
+                server.await("failing health", Group.LIMIT, () -> health.get() == ServingStatus.NOT_SERVING);
+
+                server.await("health", Group.LIMIT, () -> health.get() == ServingStatus.SERVING);
+                assertThat(watchWithLeader(client).next().getCreated()).isTrue();
+            }
+        }
+    }
+
+    private static Iterator<WatchResponse> watchWithLeader(Client client) {
+        Metadata metadata = new Metadata();
+        metadata.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+        return ClientCalls.blockingServerStreamingCall(
+                ClientInterceptors.intercept(client.channel(), MetadataUtils.newAttachHeadersInterceptor(metadata)),
+                WatchGrpc.getWatchMethod(),
+                CallOptions.DEFAULT.withDeadlineAfter(Group.LIMIT),
+                WatchRequest.newBuilder()
+                        .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes("a")))
+                        .build());
     }
 
     @Test

@@ -95,8 +95,16 @@ public final class StoreFlusher implements Flusher {
     private volatile long durableIndex;
     private volatile boolean closing;
 
-    private final AtomicLong partsFlushed = new AtomicLong();
-    private final AtomicLong defragmentationSteps = new AtomicLong();
+    /** A flush counts a step after this many versions or keys. */
+    private static final int STEP_ROWS = 256;
+
+    private final AtomicLong entrySteps = new AtomicLong();
+
+    /** The steps of defragmentations and flushes. */
+    private final AtomicLong writerSteps = new AtomicLong();
+
+    /** The thread that writes the rows of a flush now. */
+    private volatile @Nullable Thread flushing;
 
     // Guarded by the lock.
 
@@ -231,7 +239,7 @@ public final class StoreFlusher implements Flusher {
         } catch (BackendException e) {
             throw state.fail(e);
         }
-        partsFlushed.incrementAndGet();
+        countEntryStep();
         unfinished = true;
         unfinishedRevision = part.changes().lastMain();
         state.refreshSavedBytes();
@@ -359,7 +367,7 @@ public final class StoreFlusher implements Flusher {
         options.meter().onDefragmenting(true);
         try {
             LongConsumer throttle = new DiskThrottle(state::current, this::overlayFills)
-                    .andThen(stepNanos -> defragmentationSteps.incrementAndGet());
+                    .andThen(stepNanos -> writerSteps.incrementAndGet());
             if (options.compresses()) {
                 recompress(throttle);
             }
@@ -449,7 +457,13 @@ public final class StoreFlusher implements Flusher {
 
     @Override
     public long longWorkSteps(Thread thread) {
-        return partsFlushed.get() + (lock.hasQueuedThread(thread) ? defragmentationSteps.get() : 0);
+        boolean concerned = thread == flushing || lock.hasQueuedThread(thread);
+        return entrySteps.get() + (concerned ? writerSteps.get() : 0);
+    }
+
+    /** Reports progress within a long entry. */
+    public void countEntryStep() {
+        entrySteps.incrementAndGet();
     }
 
     private boolean compactLocked() {
@@ -523,10 +537,13 @@ public final class StoreFlusher implements Flusher {
     }
 
     private void writeVersions(OverlayGeneration frozen, WriteTxn txn) {
+        flushing = Thread.currentThread();
+        int rows = 0;
         RevisionWriter.Batch batch = revisions.begin(txn);
         ChangeList.Cursor changes = frozen.changes().from(Revision.FIRST);
         for (Version version = changes.next(); version != null; version = changes.next()) {
             batch.append(version);
+            countRow(++rows);
         }
         batch.finish();
         for (Version newest : frozen.versions().values()) {
@@ -535,6 +552,14 @@ public final class StoreFlusher implements Flusher {
             for (Version version = newest; version != null; version = version.older()) {
                 writeMilestone(version, txn);
             }
+            countRow(++rows);
+        }
+        flushing = null;
+    }
+
+    private void countRow(int row) {
+        if (row % STEP_ROWS == 0) {
+            writerSteps.incrementAndGet();
         }
     }
 

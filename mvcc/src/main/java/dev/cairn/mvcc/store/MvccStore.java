@@ -211,7 +211,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * attached to a lease, and not in the middle of an entry's writes.
      */
     public void attachAll() {
-        leaseScan.finish();
+        leaseScan.finish(flusher::countEntryStep);
     }
 
     /** Sets the listener for changes; a setter, because the listener reads this store. Call before the first write. */

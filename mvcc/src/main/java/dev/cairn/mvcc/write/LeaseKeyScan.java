@@ -173,10 +173,9 @@ public final class LeaseKeyScan {
     }
 
     /** Runs the scan to its end, in steps, so that no reader stays open for long. */
-    public void finish() {
-        boolean more = !finished;
-        while (more) {
-            more = step();
+    public void finish(Runnable betweenSteps) {
+        while (step()) {
+            betweenSteps.run();
         }
     }
 

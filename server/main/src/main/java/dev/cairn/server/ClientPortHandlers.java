@@ -27,7 +27,6 @@ import dev.cairn.transport.http.StatusHandlers;
 import dev.cairn.transport.net.ClientPort;
 import dev.cairn.transport.profile.ProfileHandlers;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,7 +66,7 @@ final class ClientPortHandlers {
 
     ClientPort.Content content() {
         List<ServerServiceDefinition> services = new ArrayList<>(server.services());
-        services.add(new HealthStatusManager().getHealthService().bindService());
+        services.add(server.healthService());
         services.add(ProtoReflectionServiceV1.newInstance().bindService());
         services.replaceAll(server.tracing()::traced);
         GrpcMetrics calls = metrics.grpc(services, config.extensiveMetrics());

@@ -40,6 +40,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
 
 /** The gRPC services that a member offers to clients. Created by one thread; the services are thread-safe. */
 final class ClientServices {
@@ -61,7 +62,8 @@ final class ClientServices {
             Tracing tracing,
             FairReads readers,
             Executor fullScans,
-            ExecutorService backups) {
+            ExecutorService backups,
+            BooleanSupplier stalled) {
         Replication replication = core.replication();
         StateMachine stateMachine = core.stateMachine();
         access = core.accessControl().access();
@@ -79,7 +81,7 @@ final class ClientServices {
         ServerServiceDefinition lease = guarded(store.lease());
         LocalCalls.Services local =
                 new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), renewals);
-        leaderWatch = new LeaderWatch(replication.status());
+        leaderWatch = new LeaderWatch(replication.status(), stalled);
         interceptors = List.of(
                 new Caller.Interceptor(),
                 new CallMeter(
@@ -87,7 +89,7 @@ final class ClientServices {
                         new ClientMeter(administration.observer.clients(), access),
                         config.warningUnaryRequestDuration(),
                         config.warningApplyDuration()),
-                new ClientMetadata(replication.status(), leaderWatch, metrics.server.clientRequestsTotal),
+                new ClientMetadata(leaderWatch, metrics.server.clientRequestsTotal),
                 new LearnerInterceptor(replication.status(), config.replica()),
                 new AuditInterceptor(administration.audit, access));
         all = List.of(

@@ -74,7 +74,9 @@ import dev.cairn.v2.admin.StoreCounters;
 import dev.cairn.v2.http.SystemClocks;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.protobuf.services.HealthStatusManager;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -128,6 +130,7 @@ public final class EtcdServer implements AutoCloseable {
     private final Scrub scrub;
     private final DutyThread watchdogThread;
     private final Watchdog watchdog;
+    private final HealthStatusManager health = new HealthStatusManager();
     private final ExecutorService segments;
     private final FairReads readers;
     private final ExecutorService probes;
@@ -211,7 +214,18 @@ public final class EtcdServer implements AutoCloseable {
         administration = new Administration(config, core, peers, metrics, audit, this::stall, threads);
         published = core.published().thenCompose(done -> administration.quotas.await());
         services = new ClientServices(
-                config, core, logins, administration, peers, metrics, meter, tracing, readers, fullScans, backups);
+                config,
+                core,
+                logins,
+                administration,
+                peers,
+                metrics,
+                meter,
+                tracing,
+                readers,
+                fullScans,
+                backups,
+                this::isStalled);
         v2Api = config.enableV2() ? v2Api(config, metrics, tracing) : null;
         scheduledBackups = scheduledBackups(bucket, metrics, random);
 
@@ -280,13 +294,16 @@ public final class EtcdServer implements AutoCloseable {
         flushThread.start(List.of(core.flushing()));
         houseThread.start(houseDuties());
         scrubThread.start(List.of(scrub));
-        watchdogThread.start(List.of(watchdog, core.stallHandOver(this::stalledNanos)));
+        Duty telling = PeriodicDuties.onlyEvery(
+                TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), System.nanoTime(), this::tellClients);
+        watchdogThread.start(List.of(watchdog, core.stallHandOver(this::stalledNanos), telling));
         core.publish();
     }
 
     private Watchdog watchdog(EventLoops network, CairnMetrics metrics) {
         ToLongFunction<Thread> storeSteps = core.stateMachine().store().flusher()::longWorkSteps;
-        List<WatchedLoop> watched = new ArrayList<>(loops.watched(storeSteps));
+        List<WatchedLoop> watched =
+                new ArrayList<>(loops.watched(core.stateMachine().apply()::appliedIndex, storeSteps));
         watched.add(flushThread.watched(storeSteps));
         watched.add(houseThread.watched());
         network.byName().forEach((name, loop) -> watched.add(WatchedLoop.of(name, loop)));
@@ -297,6 +314,18 @@ public final class EtcdServer implements AutoCloseable {
                 STALL_LIMIT.plusMillis(2 * config.electionTimeoutMillis()),
                 metrics::loopStalled,
                 System.nanoTime());
+    }
+
+    private boolean isStalled() {
+        return watchdog.stall() != null;
+    }
+
+    /** Runs on the watchdog's thread, because housekeeping may wait for a disk that hangs. */
+    private void tellClients() {
+        services.leaderWatch().check();
+        health.setStatus(
+                HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
+                isStalled() ? ServingStatus.NOT_SERVING : ServingStatus.SERVING);
     }
 
     private long stalledNanos(long nowNanos) {
@@ -311,8 +340,6 @@ public final class EtcdServer implements AutoCloseable {
         List<Duty> duties = new ArrayList<>(core.duties());
         duties.add(peers.directories());
         duties.add(PeriodicDuties.every(HOUSEKEEPING_NANOS, now, services.renewals()::doWork));
-        duties.add(PeriodicDuties.onlyEvery(
-                TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis()), now, services.leaderWatch()::check));
         duties.addAll(core.housekeeping().majorityChecks(now));
         duties.addAll(administration.duties(now));
         if (v2Api != null) {
@@ -417,6 +444,11 @@ public final class EtcdServer implements AutoCloseable {
     /** The loop that makes no progress; null if there is none. */
     Watchdog.@Nullable Stall stall() {
         return watchdog.stall();
+    }
+
+    /** The service {@code grpc.health.v1.Health}. */
+    ServerServiceDefinition healthService() {
+        return health.getHealthService().bindService();
     }
 
     /** Runs the reads of health checks. */

@@ -1,7 +1,6 @@
 package dev.cairn.rpc;
 
 import dev.cairn.member.api.EtcdError;
-import dev.cairn.member.api.MemberStatus;
 import dev.cairn.telemetry.metrics.Counter;
 import dev.cairn.telemetry.metrics.Family;
 import io.grpc.Metadata;
@@ -31,18 +30,16 @@ public final class ClientMetadata implements ServerInterceptor {
     /** The replacement for bytes outside ASCII. */
     private static final char REPLACED = '\uFFFD';
 
-    private final MemberStatus status;
     private final LeaderWatch leaderWatch;
     private final Family<Counter> requests;
     private final Map<String, Counter> unaryByVersion = new ConcurrentHashMap<>();
     private final Map<String, Counter> streamsByVersion = new ConcurrentHashMap<>();
 
     /**
-     * @param leaderWatch ends the streams that require a leader
+     * @param leaderWatch admits and ends the calls that require a leader
      * @param requests counts by version and type
      */
-    public ClientMetadata(MemberStatus status, LeaderWatch leaderWatch, Family<Counter> requests) {
-        this.status = status;
+    public ClientMetadata(LeaderWatch leaderWatch, Family<Counter> requests) {
         this.leaderWatch = leaderWatch;
         this.requests = requests;
     }
@@ -60,7 +57,7 @@ public final class ClientMetadata implements ServerInterceptor {
         if (!"true".equals(metadata.get(REQUIRE_LEADER))) {
             return next.startCall(call, metadata);
         }
-        if (!status.hasLeader()) {
+        if (!leaderWatch.admits()) {
             return refuse(call, EtcdError.NO_LEADER);
         }
         return unary ? next.startCall(call, metadata) : leaderWatch.start(call, metadata, next);

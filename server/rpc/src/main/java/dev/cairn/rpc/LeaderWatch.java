@@ -12,27 +12,38 @@ import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 
 /**
  * Ends streams that require a leader if there has been none at several checks in a row. Reconnecting a stream costs
- * more than repeating a refused request, so a single election does not end streams. Thread-safe; {@link #check} is
- * confined to one thread.
+ * more than repeating a refused request, so a single election does not end streams.
+ *
+ * <p>A stalled member counts as one without a leader: it may still hear from the leader, but its clients hear nothing.
+ *
+ * <p>Thread-safe; {@link #check} is confined to one thread, which must not depend on the disk.
  */
 public final class LeaderWatch {
     private static final int LOOKS_WITHOUT_LEADER = 3;
 
     private final MemberStatus status;
+    private final BooleanSupplier stalled;
     private final Set<BoundCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
     private int looksWithout;
 
-    public LeaderWatch(MemberStatus status) {
+    public LeaderWatch(MemberStatus status, BooleanSupplier stalled) {
         this.status = status;
+        this.stalled = stalled;
+    }
+
+    /** Whether a call that requires a leader may begin. */
+    boolean admits() {
+        return status.hasLeader() && !stalled.getAsBoolean();
     }
 
     /** Checks whether there is a leader. To be called once per election timeout. */
     public void check() {
         looksWithout = status.hasLeader() ? 0 : looksWithout + 1;
-        if (looksWithout >= LOOKS_WITHOUT_LEADER) {
+        if (looksWithout >= LOOKS_WITHOUT_LEADER || stalled.getAsBoolean()) {
             streams.forEach(BoundCall::cut);
         }
     }

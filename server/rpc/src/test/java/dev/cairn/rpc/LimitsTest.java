@@ -30,8 +30,9 @@ import org.junit.jupiter.api.Test;
 class LimitsTest {
     private final FakeStatus status = new FakeStatus();
     private final Metrics metrics = new Metrics();
-    private final LeaderWatch watch = new LeaderWatch(status);
-    private final ClientMetadata interceptor = new ClientMetadata(status, watch, metrics.server.clientRequestsTotal);
+    private boolean stalled;
+    private final LeaderWatch watch = new LeaderWatch(status, () -> stalled);
+    private final ClientMetadata interceptor = new ClientMetadata(watch, metrics.server.clientRequestsTotal);
 
     private static final MethodDescriptor.Marshaller<String> TEXT = new MethodDescriptor.Marshaller<>() {
         @Override
@@ -115,6 +116,21 @@ class LimitsTest {
         seen.sendMessage("late");
         seen.close(Status.OK, new Metadata());
         assertThat(bound.responses).isEmpty();
+    }
+
+    @Test
+    void shouldEndAndRefuseStreamsWhileTheMemberIsStalled() {
+        RecordedCall<String, String> bound = call(MethodDescriptor.MethodType.BIDI_STREAMING);
+        start(bound, "hasleader", "true");
+        stalled = true;
+        watch.check();
+        assertThat(String.valueOf(bound.status)).contains("etcdserver: no leader");
+        assertThat(start(call(MethodDescriptor.MethodType.BIDI_STREAMING), "hasleader", "true").call)
+                .isNull();
+        assertThat(start(call(MethodDescriptor.MethodType.BIDI_STREAMING)).call).isNotNull();
+        stalled = false;
+        assertThat(start(call(MethodDescriptor.MethodType.BIDI_STREAMING), "hasleader", "true").call)
+                .isNotNull();
     }
 
     @Test

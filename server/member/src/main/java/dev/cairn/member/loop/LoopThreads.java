@@ -8,6 +8,7 @@ import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -97,13 +98,18 @@ public final class LoopThreads {
     /**
      * The threads for the watchdog.
      *
+     * @param appliedIndex advances within a turn of the apply loop, which may have thousands of entries
      * @param storeSteps counts the steps of the store's long work, which the apply loop does or waits for
      */
-    public List<WatchedLoop> watched(ToLongFunction<Thread> storeSteps) {
+    public List<WatchedLoop> watched(LongSupplier appliedIndex, ToLongFunction<Thread> storeSteps) {
+        ToLongFunction<Thread> applySteps = thread -> appliedIndex.getAsLong() + storeSteps.applyAsLong(thread);
         return List.of(
-                raft.watched(thread -> isSeparated() ? 0 : storeSteps.applyAsLong(thread)),
+                raft.watched(thread -> {
+                    SharedDuty shared = sharedRaft;
+                    return shared == null ? applySteps.applyAsLong(thread) : shared.turns();
+                }),
                 log.watched(),
-                apply.watched(storeSteps));
+                apply.watched(applySteps));
     }
 
     /** Stops the Raft loop first. The log and apply loops then finish the work that it has given them. */

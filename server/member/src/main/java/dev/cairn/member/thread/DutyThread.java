@@ -29,7 +29,7 @@ public final class DutyThread implements Runnable {
     private final AtomicInteger state = new AtomicInteger(RUNNING);
     private volatile boolean stopping;
 
-    /** Set after each round, cleared by the watchdog. */
+    /** Set after each turn of a duty, cleared by the watchdog. */
     private volatile boolean advanced = true;
 
     private volatile @Nullable Thread thread;
@@ -67,7 +67,7 @@ public final class DutyThread implements Runnable {
         }
     }
 
-    /** This thread for the {@link Watchdog}. It advances with each round, and while it is not started. */
+    /** This thread for the {@link Watchdog}. It advances with each turn of a duty, and while it is not started. */
     public WatchedLoop watched() {
         return new WatchedLoop(name, () -> {
             boolean result = advanced || thread == null;
@@ -139,9 +139,9 @@ public final class DutyThread implements Runnable {
         int work = 0;
         for (Duty duty : duties) {
             work += duty.doWork(System.nanoTime());
-        }
-        if (!advanced) {
-            advanced = true;
+            if (!advanced) {
+                advanced = true;
+            }
         }
         return work;
     }

@@ -2,6 +2,7 @@ package dev.cairn.member.thread;
 
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,9 @@ public final class SharedDuty implements Duty {
     private volatile @Nullable Throwable failure;
     private boolean stopped;
 
+    /** Written under the lock. */
+    private final AtomicLong turns = new AtomicLong();
+
     /** @param wake wakes the duty's own thread */
     public SharedDuty(Duty duty, Runnable wake) {
         this.duty = duty;
@@ -37,7 +41,7 @@ public final class SharedDuty implements Duty {
 
     /** Runs the duty, or leaves that to the thread that runs it now. Never waits. The caller must hold no lock. */
     public void runOnCaller() {
-        for (int turns = 0; turns < TURNS_MAX; turns++) {
+        for (int turn = 0; turn < TURNS_MAX; turn++) {
             requested = true;
             if (!lock.tryAcquire() || !runAndRelease()) {
                 return;
@@ -64,6 +68,7 @@ public final class SharedDuty implements Duty {
             if (!stopped && failure == null) {
                 worked = duty.doWork(System.nanoTime()) > 0;
                 deadlineNanos = duty.nextDeadlineNanos();
+                turns.lazySet(turns.get() + 1);
             }
         } catch (Throwable e) {
             failure = e;
@@ -72,6 +77,11 @@ public final class SharedDuty implements Duty {
             lock.release();
         }
         return worked || requested;
+    }
+
+    /** Counts the turns on all threads. While callers keep the duty busy, its own thread may not get one. */
+    public long turns() {
+        return turns.get();
     }
 
     @Override
