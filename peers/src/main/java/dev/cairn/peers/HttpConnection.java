@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -243,6 +244,7 @@ final class HttpConnection {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            OutOfMemory.check(cause);
             failure = Failures.text(cause);
             ctx.close();
         }

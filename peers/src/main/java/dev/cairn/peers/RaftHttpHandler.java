@@ -1,6 +1,7 @@
 package dev.cairn.peers;
 
 import dev.cairn.raft.message.Message;
+import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
@@ -296,6 +297,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) throws Exception {
+        OutOfMemory.check(cause);
         StreamWriter.Connection current = stream;
         if (current != null) {
             current.closed(Failures.text(cause));

@@ -1,6 +1,7 @@
 package dev.cairn.peers;
 
 import dev.cairn.raft.message.Message;
+import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -375,6 +376,7 @@ final class SnapshotSender {
 
             @Override
             public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                OutOfMemory.check(cause);
                 failure = Failures.text(cause);
                 ctx.close();
             }

@@ -2,6 +2,7 @@ package dev.cairn.peers;
 
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.raft.message.Message;
+import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -310,6 +311,7 @@ final class StreamReader {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            OutOfMemory.check(cause);
             fail(ctx, cause instanceof ReadTimeoutException ? "i/o timeout" : Failures.text(cause));
         }
 

@@ -264,6 +264,7 @@ class ModuleBordersTest {
                                 "dev.cairn.raft.message",
                                 "dev.cairn.dns",
                                 "dev.cairn.failpoint",
+                                "dev.cairn.threads..",
                                 "io.grpc.netty.shaded.io.netty..",
                                 "com.google.protobuf",
                                 "org.slf4j..",

@@ -43,7 +43,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(180)
 class JvmOptionsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final String PRINT = " -XX:+PrintFlagsFinal -XshowSettings:properties -version";
+    private static final String PRINT =
+            " -XX:+DisplayVMOutputToStdout -XX:+PrintFlagsFinal -XshowSettings:properties -version";
 
     @TempDir
     Path directory;

@@ -321,6 +321,10 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
 
     @Override
     public void exceptionCaught(ChannelHandlerContext from, Throwable cause) {
+        if (cause instanceof Error) {
+            // Netty logs it at the end of the pipeline.
+            from.fireExceptionCaught(cause);
+        }
         // The socket has failed, so the client cannot be told.
         from.close();
     }

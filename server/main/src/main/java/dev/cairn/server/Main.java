@@ -21,6 +21,7 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.logging.StartConfigurator;
 import dev.cairn.telemetry.systemd.ServiceManager;
+import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.net.EventLoops;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * The {@code etcd} command: reads the configuration, runs one member, and exits like etcd. The only class that ends the
+ * The {@code etcd} command: reads the configuration, runs one member, and exits like etcd. Only this package ends the
  * process.
  */
 public final class Main {
@@ -64,6 +65,7 @@ public final class Main {
 
     public static void main(String[] arguments) throws InterruptedException {
         StartConfigurator.ownProcess();
+        OutOfMemoryExit.install();
         SystemNames.disableJvmCache();
         if (arguments.length > 0 && !arguments[0].startsWith("-")) {
             // A proxy serves until the end of the next call.
@@ -206,6 +208,7 @@ public final class Main {
         CompletableFuture<Void> damaged = new CompletableFuture<>();
         EventLoops loops = EventLoops.open();
         MemberHost host = MemberHost.ofProcess(config, loops, (thread, failure) -> {
+            OutOfMemory.check(failure);
             if (repair.begin(failure)) {
                 damaged.complete(null);
             } else {

@@ -2,6 +2,7 @@ package dev.cairn.rpc;
 
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
+import dev.cairn.threads.OutOfMemory;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -63,7 +64,8 @@ final class Calls {
                 try {
                     work.run();
                 } catch (OutOfMemoryError e) {
-                    // The memory of this call has been released by now, and only its response depends on it.
+                    OutOfMemory.check(e);
+                    // Inside an application the member goes on: the memory of this call has been released by now.
                     refuse(call, EtcdError.RESPONSE_TOO_LARGE);
                 } catch (RuntimeException | Error e) {
                     call.onError(Status.INTERNAL

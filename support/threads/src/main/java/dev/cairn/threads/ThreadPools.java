@@ -37,7 +37,18 @@ public final class ThreadPools {
     }
 
     static Thread daemon(String name, Runnable task) {
-        Thread thread = new Thread(task, name);
+        Thread thread = new Thread(task, name) {
+            @Override
+            public synchronized void start() {
+                try {
+                    super.start();
+                } catch (OutOfMemoryError e) {
+                    // The caller may be a stage of a future, which would keep the error to itself.
+                    OutOfMemory.check(e);
+                    throw e;
+                }
+            }
+        };
         thread.setDaemon(true);
         return thread;
     }

@@ -1,4 +1,4 @@
-/** The thread pools of all modules. Depends on the JDK only. */
+/** The thread pools of all modules, and the report of exhausted memory. Depends on the JDK only. */
 @NullMarked
 package dev.cairn.threads;
 

@@ -1,5 +1,6 @@
 package dev.cairn.proxy.tcp;
 
+import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
@@ -44,6 +45,7 @@ final class Relay extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        OutOfMemory.check(cause);
         // A broken connection is treated like a closed one.
         ctx.close();
     }

@@ -4,6 +4,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.config.LogSettings;
 import dev.cairn.config.Notice;
@@ -178,12 +180,25 @@ public final class Logs {
         appender.start();
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.detachAndStopAllAppenders();
+        OutOfMemoryAppender errors = new OutOfMemoryAppender();
+        errors.setContext(context);
+        errors.start();
+        root.addAppender(errors);
         root.addAppender(appender);
         Level level = fatalOnly ? Level.ERROR : level(settings.level());
         root.setLevel(level);
-        context.getLogger("io").setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
+        // Netty logs the errors that it catches as warnings, so these reach the appenders at any level.
+        context.getLogger("io").setLevel(Level.WARN);
+        appender.addFilter(new Filter<>() {
+            @Override
+            public FilterReply decide(ILoggingEvent event) {
+                boolean hidden = !event.getLevel().isGreaterOrEqual(level)
+                        && event.getLoggerName().startsWith("io.");
+                return hidden ? FilterReply.DENY : FilterReply.NEUTRAL;
+            }
+        });
         // The AWS SDK's debug lines contain the headers of requests, with their tokens.
-        context.getLogger("software.amazon").setLevel(context.getLogger("io").getLevel());
+        context.getLogger("software.amazon").setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
         return appender;
     }
 

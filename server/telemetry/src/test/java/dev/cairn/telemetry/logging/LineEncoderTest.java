@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.LoggerContext;
 import dev.cairn.config.LogSettings;
 import dev.cairn.config.Notice;
+import dev.cairn.threads.OutOfMemory;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -28,6 +29,17 @@ class LineEncoderTest {
 
     private List<String> lines() {
         return bytes.toString(StandardCharsets.UTF_8).lines().toList();
+    }
+
+    @Test
+    void shouldReportAnOutOfMemoryErrorThatALibraryLogsBelowTheLevel() {
+        List<Throwable> reported = new ArrayList<>();
+        OutOfMemory.handleWith(reported::add);
+        OutOfMemoryError error = new OutOfMemoryError();
+        logger("error", "json");
+        context.getLogger("io.netty.Loop").warn("a task raised an exception", error);
+        assertThat(reported).containsExactly(error);
+        assertThat(lines()).isEmpty();
     }
 
     @Test

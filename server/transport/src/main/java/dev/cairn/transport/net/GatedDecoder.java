@@ -1,5 +1,6 @@
 package dev.cairn.transport.net;
 
+import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
@@ -70,6 +71,7 @@ abstract class GatedDecoder extends ByteToMessageDecoder {
     /** A client that resets its connection before the first request is not an error. */
     @Override
     public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        OutOfMemory.check(cause);
         ctx.close();
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.transport.net;
 
+import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;
@@ -555,6 +556,7 @@ final class Http1Handler extends ChannelDuplexHandler {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        OutOfMemory.check(cause);
         // A client that resets its connection is not worth a log line.
         ctx.close();
     }

@@ -1,6 +1,7 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.crypto.PeerCertificate;
+import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.tls.CertificateAddress;
 import dev.cairn.transport.tls.ServerTls;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -123,6 +124,7 @@ final class TlsHandshakeGate extends GatedDecoder {
         SslHandler tls = new SslHandler(engine, false, tasks) {
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
+                OutOfMemory.check(cause);
                 if (handshakeFuture().isSuccess()) {
                     super.exceptionCaught(context, cause);
                 } else {
