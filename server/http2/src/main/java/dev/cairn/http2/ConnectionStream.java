@@ -8,6 +8,9 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
  * the flow control of the response. Confined to the connection's event loop.
  */
 abstract class ConnectionStream {
+    /** The memory of a stream and its call, without the response. */
+    static final int STREAM_BYTES = 2048;
+
     final GrpcConnection connection;
     final int id;
     private final long contentLength;
@@ -26,6 +29,12 @@ abstract class ConnectionStream {
     long waitingBytes;
 
     private boolean queued;
+
+    /** What this stream has taken of the {@link ResponseBacklog}. */
+    private long countedBytes;
+
+    /** The looks of the connection since the client has taken a part of the response. */
+    private int idleLooks;
 
     /** @param contentLength length of all data together; negative if the client does not send it */
     ConnectionStream(GrpcConnection connection, int id, long contentLength) {
@@ -107,7 +116,75 @@ abstract class ConnectionStream {
         }
         sendWindow -= bytes;
         waitingBytes -= bytes;
+        idleLooks = 0;
         return writeFrame(bytes);
+    }
+
+    /** Counts the memory of a part that begins to wait. Resets the stream and returns false if there is no room. */
+    final boolean hold(long bytes) {
+        if (!connection.backlog().admit(bytes)) {
+            drop();
+            return false;
+        }
+        countedBytes += bytes;
+        connection.lookLater();
+        return true;
+    }
+
+    /** Returns the memory of a part that has been sent, or all that is counted if nothing waits any more. */
+    final void release(long bytes) {
+        long less = waitingBytes == 0 ? countedBytes : bytes;
+        countedBytes -= less;
+        connection.backlog().release(less);
+    }
+
+    /**
+     * Resets the stream if its client has stopped reading and memory is short.
+     *
+     * @param connectionSent whether any stream was written since the last look; then this one only waits for its turn,
+     *     unless its own window is closed
+     */
+    final void look(boolean connectionSent) {
+        if (waitingBytes == 0) {
+            return;
+        }
+        idleLooks = connectionSent && sendWindow > 0 ? 0 : idleLooks + 1;
+        if (idleLooks > ResponseBacklog.IDLE_LOOKS) {
+            long more = sharedBytes();
+            if (!connection.backlog().keepIdle(more)) {
+                drop();
+                return;
+            }
+            countedBytes += more;
+            onSharedCounted();
+        }
+        connection.lookLater();
+    }
+
+    /** Waiting bytes that are not counted yet, because other streams may hold the same memory. */
+    long sharedBytes() {
+        return 0;
+    }
+
+    /** The {@link #sharedBytes} count as this stream's own from now on. */
+    void onSharedCounted() {}
+
+    /** The request may have taken effect, so the error is one that leaves the outcome open. */
+    private void drop() {
+        connection.run(() -> connection.writeReset(id, Http2.INTERNAL_ERROR));
+        Runnable telling = abandon(Status.INTERNAL.withDescription("client does not take the response"));
+        if (isSingleResponse()) {
+            // A task would keep the call, and its response with it, until the end of the turn.
+            telling.run();
+        } else {
+            // The caller may be the sender, in the middle of its work.
+            connection.submit(telling);
+        }
+    }
+
+    /** Whether the sender has finished when it passes on its response. */
+    boolean isSingleResponse() {
+        return false;
     }
 
     /**
@@ -118,5 +195,10 @@ abstract class ConnectionStream {
     abstract int writeFrame(int bytes);
 
     /** The stream has ended before its response was complete. Nothing more is written. */
-    abstract void cancel(Status why);
+    final void cancel(Status why) {
+        abandon(why).run();
+    }
+
+    /** Closes the stream, and returns the task that tells its sender. */
+    abstract Runnable abandon(Status why);
 }

@@ -2,6 +2,7 @@ package dev.cairn.http2;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
@@ -53,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * send window of theirs, and a service that checks {@code isReady} waits too. While the socket accepts no more data,
  * the connection does not read from it either, so a client that sends requests without reading responses is stopped.
  * The connection's own receive window is reopened at once: the bounds are the streams' windows and the number of
- * streams.
+ * streams. Waiting responses are bounded by the {@link ResponseBacklog}.
  */
 final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.FrameListener {
     /** Receive window of a stream: bytes that a client may send before the service has consumed them. */
@@ -95,6 +96,9 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
     // Outbound state.
     private @Nullable FrameWriter writer;
     private final Deque<ConnectionStream> queue = new ArrayDeque<>();
+    private final ResponseBacklog.Share backlog;
+    private @Nullable Future<?> nextLook;
+    private boolean sentSinceLook;
     private int sendWindow = Http2.INITIAL_WINDOW;
     private int initialSendWindow = Http2.INITIAL_WINDOW;
     private boolean inTurn;
@@ -116,6 +120,7 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
         this.owner = owner;
         this.settings = owner.settings();
         this.attributes = attributes;
+        this.backlog = owner.backlog().share(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
         this.reader = new FrameReader(this, settings.metadataBytesMax());
         this.pings =
                 new PingGuard(httpHandler == null ? settings.pingIntervalMin().toNanos() : PingGuard.ANY_INTERVAL);
@@ -166,6 +171,7 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
             added.close();
             return;
         }
+        added.pipeline().addBefore(added.name(), null, new FullSocket(backlog));
         writeInitialSettings();
         lastReadNanos = System.nanoTime();
         schedule(settings.settingsLimit().toNanos(), this::endUnlessSettingsRead);
@@ -308,6 +314,9 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
         timer = null;
         if (running != null) {
             running.cancel(false);
+        }
+        if (nextLook != null) {
+            nextLook.cancel(false);
         }
         cancelAll();
         reader.close();
@@ -760,7 +769,31 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
 
     void remove(ConnectionStream stream) {
         streams.remove(stream.id);
+        // A queue that the client's window holds up keeps the streams that have ended. Each sweep at least halves it.
+        if (queue.size() > 2 * streams.size()) {
+            queue.removeIf(queued -> streams.get(queued.id) != queued);
+        }
         endIfDone();
+    }
+
+    ResponseBacklog.Share backlog() {
+        return backlog;
+    }
+
+    /** Has the connection look at its waiting responses, again and again until there are none. */
+    void lookLater() {
+        if (nextLook == null && !ended) {
+            nextLook = eventLoop().schedule(() -> run(this::look), ResponseBacklog.LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void look() {
+        nextLook = null;
+        boolean sent = sentSinceLook;
+        sentSinceLook = false;
+        for (ConnectionStream stream : new ArrayList<>(streams.values())) {
+            stream.look(sent);
+        }
     }
 
     /** Begins a DATA frame. The caller must write its bytes to the returned buffer. */
@@ -773,6 +806,7 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
     /** Takes the bytes of a DATA frame off the connection's send window. */
     void sent(int bytes) {
         sendWindow -= bytes;
+        sentSinceLook = true;
     }
 
     void writeHeaders(int id, Metadata metadata) {

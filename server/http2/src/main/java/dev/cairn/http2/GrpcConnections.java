@@ -35,6 +35,7 @@ public final class GrpcConnections {
     private final Map<EventLoop, ConnectionWakeups> wakeups = new ConcurrentHashMap<>();
     private final @Nullable HttpRequestHandler httpHandler;
     private final AtomicLong compressionRoom;
+    private final ResponseBacklog backlog;
     private boolean draining;
 
     /**
@@ -45,12 +46,14 @@ public final class GrpcConnections {
      */
     public GrpcConnections(
             GrpcSettings settings,
+            ResponseBacklog backlog,
             Context context,
             HandlerRegistry methods,
             ServerStreamTracer.Factory tracers,
             @Nullable HttpRequestHandler httpHandler) {
         this.httpHandler = httpHandler;
         this.settings = settings;
+        this.backlog = backlog;
         this.compressionRoom = new AtomicLong(settings.heapBytes() / COMPRESSED_PART);
         this.context = context;
         this.methods = methods;
@@ -113,6 +116,10 @@ public final class GrpcConnections {
 
     GrpcSettings settings() {
         return settings;
+    }
+
+    ResponseBacklog backlog() {
+        return backlog;
     }
 
     /** How many more bytes compressed responses may take. */

@@ -323,13 +323,26 @@ final class GrpcStream extends ConnectionStream {
                 writeNow(message, length);
                 return;
             }
-            outboundMessages.add(new PendingMessage(message, length));
+            PendingMessage pending = pending(message, length);
+            if (!hold(pending.countedBytes)) {
+                pending.close();
+                return;
+            }
+            outboundMessages.add(pending);
             waitingBytes += bytes;
             queue();
         } catch (IOException | RuntimeException e) {
             StreamCall.discard(message);
             failedWriting(e);
         }
+    }
+
+    /** A message of a stream may be an event that waits for thousands of watchers, so it is taken to be shared. */
+    private PendingMessage pending(InputStream message, int length) {
+        long bytes = connection.backlog().countOf(message instanceof HeldBytes known ? known.heldBytes() : length);
+        return isSingleResponse() || message instanceof HeldBytes
+                ? new PendingMessage(message, length, STREAM_BYTES + bytes, 0)
+                : new PendingMessage(message, length, 0, bytes);
     }
 
     /** Resets the stream, because the client has received only a part of what was announced. */
@@ -343,17 +356,24 @@ final class GrpcStream extends ConnectionStream {
      * takes only the memory of the object that the service made.
      */
     private static final class PendingMessage {
+        /** The memory of this object and of those that the service has made for a small message. */
+        private static final int OBJECT_BYTES = 256;
+
         private final ByteBuffer prefix;
         private final InputStream message;
         private int left;
+        private long countedBytes;
+        private long sharedBytes;
 
-        PendingMessage(InputStream message, int length) {
+        PendingMessage(InputStream message, int length, long ownBytes, long sharedBytes) {
             this.prefix = ByteBuffer.allocate(MessageReader.PREFIX_BYTES)
                     .put((byte) Compression.flag(message))
                     .putInt(length)
                     .flip();
             this.message = message;
             this.left = length;
+            this.countedBytes = OBJECT_BYTES + ownBytes;
+            this.sharedBytes = sharedBytes;
         }
 
         /** Writes at most this many bytes of the message and returns how many. */
@@ -426,6 +446,7 @@ final class GrpcStream extends ConnectionStream {
     int writeFrame(int bytes) {
         ByteBuf out = connection.beginData(id, bytes);
         int begin = out.writerIndex();
+        long released = 0;
         try {
             int left = bytes;
             while (left > 0) {
@@ -433,6 +454,7 @@ final class GrpcStream extends ConnectionStream {
                 left -= first.writeSome(out, left);
                 if (first.isComplete()) {
                     outboundMessages.remove().close();
+                    released += first.countedBytes;
                 }
             }
         } catch (IOException | RuntimeException e) {
@@ -441,6 +463,7 @@ final class GrpcStream extends ConnectionStream {
             failedWriting(e);
             return 0;
         }
+        release(released);
         connection.sent(bytes);
         onWritten(bytes);
         if (waitingBytes == 0 && outcome != null) {
@@ -449,6 +472,26 @@ final class GrpcStream extends ConnectionStream {
             queue();
         }
         return bytes;
+    }
+
+    @Override
+    boolean isSingleResponse() {
+        return method.getMethodDescriptor().getType().serverSendsOneMessage();
+    }
+
+    @Override
+    long sharedBytes() {
+        return outboundMessages.stream()
+                .mapToLong(message -> message.sharedBytes)
+                .sum();
+    }
+
+    @Override
+    void onSharedCounted() {
+        for (PendingMessage message : outboundMessages) {
+            message.countedBytes += message.sharedBytes;
+            message.sharedBytes = 0;
+        }
     }
 
     private void onWritten(int bytes) {
@@ -479,16 +522,17 @@ final class GrpcStream extends ConnectionStream {
         inContext(listener::onComplete);
     }
 
-    /** The stream has ended before the call was complete. Nothing more is written. */
     @Override
-    void cancel(Status why) {
+    Runnable abandon(Status why) {
         if (closed) {
-            return;
+            return () -> {};
         }
         close();
-        tracer.streamClosed(why);
-        context.cancel(InternalStatus.asRuntimeExceptionWithoutStacktrace(why, null));
-        inContext(listener::onCancel);
+        return () -> {
+            tracer.streamClosed(why);
+            context.cancel(InternalStatus.asRuntimeExceptionWithoutStacktrace(why, null));
+            inContext(listener::onCancel);
+        };
     }
 
     private void close() {
@@ -497,6 +541,7 @@ final class GrpcStream extends ConnectionStream {
         outboundMessages.forEach(PendingMessage::close);
         outboundMessages.clear();
         waitingBytes = 0;
+        release(0);
         releaseInboundBuffer();
         // A call that the service has closed is not marked as cancelled.
         if (outcome == null) {

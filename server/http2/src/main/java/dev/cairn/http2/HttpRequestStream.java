@@ -186,11 +186,15 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
 
     @Override
     public void write(byte[] part) {
-        if (!closed && !complete && part.length > 0) {
+        if (!closed && !complete && part.length > 0 && hold(countOf(part.length))) {
             waiting.add(Unpooled.wrappedBuffer(part));
             waitingBytes += part.length;
             connection.run(this::queue);
         }
+    }
+
+    private long countOf(int partBytes) {
+        return STREAM_BYTES + connection.backlog().countOf(partBytes);
     }
 
     @Override
@@ -213,15 +217,17 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     @Override
     int writeFrame(int bytes) {
         ByteBuf out = connection.beginData(id, bytes);
+        long released = 0;
         for (int left = bytes; left > 0; ) {
             ByteBuf first = waiting.element();
             int some = Math.min(left, first.readableBytes());
             out.writeBytes(first, some);
             left -= some;
             if (!first.isReadable()) {
-                waiting.remove();
+                released += countOf(waiting.remove().capacity());
             }
         }
+        release(released);
         connection.sent(bytes);
         if (waitingBytes == 0 && complete) {
             finish();
@@ -252,10 +258,14 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     }
 
     @Override
-    void cancel(Status why) {
-        if (!closed) {
-            close();
+    Runnable abandon(Status why) {
+        if (closed) {
+            return () -> {};
         }
+        close();
+        Runnable task = lost;
+        lost = null;
+        return task == null ? () -> {} : task;
     }
 
     private void close() {
@@ -263,11 +273,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         connection.remove(this);
         waiting.clear();
         waitingBytes = 0;
+        release(0);
         dropBody();
-        Runnable task = lost;
-        lost = null;
-        if (task != null) {
-            task.run();
-        }
     }
 }

@@ -113,6 +113,8 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
         closed = true;
         Metadata first = headers;
         InputStream response = message;
+        // Work that is still queued may keep this call after its end, but must not keep the response.
+        message = null;
         if (response != null && !status.isOk()) {
             discard(response);
             response = null;

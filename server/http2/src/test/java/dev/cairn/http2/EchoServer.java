@@ -78,6 +78,7 @@ final class EchoServer implements AutoCloseable {
     /** Number of messages that {@link #COUNT} has sent. */
     final AtomicInteger counted = new AtomicInteger();
 
+    final ResponseBacklog backlog;
     final GrpcConnections connections;
     private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final ExecutorService others = Executors.newFixedThreadPool(2);
@@ -89,16 +90,26 @@ final class EchoServer implements AutoCloseable {
     }
 
     EchoServer(boolean ours, Duration keepAlive, Duration keepAliveTimeout) {
-        this(ours, keepAlive, keepAliveTimeout, null);
+        this(ours, keepAlive, keepAliveTimeout, null, Runtime.getRuntime().maxMemory());
+    }
+
+    /** Our transport, with the bounds for this heap. */
+    EchoServer(long heapBytes) {
+        this(true, Duration.ZERO, Duration.ZERO, null, heapBytes);
     }
 
     /** Our transport, with pages. */
     EchoServer(HttpRequestHandler pages) {
-        this(true, Duration.ZERO, Duration.ZERO, pages);
+        this(true, Duration.ZERO, Duration.ZERO, pages, Runtime.getRuntime().maxMemory());
     }
 
     private EchoServer(
-            boolean ours, Duration keepAlive, Duration keepAliveTimeout, @Nullable HttpRequestHandler pages) {
+            boolean ours,
+            Duration keepAlive,
+            Duration keepAliveTimeout,
+            @Nullable HttpRequestHandler pages,
+            long heapBytes) {
+        backlog = ResponseBacklog.ofHeap(heapBytes);
         ServerStreamTracer.Factory tracers = new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
@@ -120,7 +131,7 @@ final class EchoServer implements AutoCloseable {
                 Duration.ofSeconds(20),
                 Runtime.getRuntime().maxMemory());
         connections = new GrpcConnections(
-                settings, Context.ROOT, new Methods(service().bindService()), tracers, pages);
+                settings, backlog, Context.ROOT, new Methods(service().bindService()), tracers, pages);
         if (ours) {
             stock = null;
             port = listen();

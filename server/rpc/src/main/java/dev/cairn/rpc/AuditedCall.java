@@ -186,9 +186,12 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
 
     @Override
     public void close(Status status, Metadata trailers) {
-        end(response, status, () -> {
-            if (response != null) {
-                super.sendMessage(response);
+        R last = response;
+        // Work that is still queued may keep this call after its end, but must not keep the response.
+        response = null;
+        end(last, status, () -> {
+            if (last != null) {
+                super.sendMessage(last);
             }
             super.close(status, trailers);
         });

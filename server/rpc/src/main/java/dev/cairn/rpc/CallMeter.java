@@ -166,6 +166,8 @@ public final class CallMeter implements ServerInterceptor {
             if (request instanceof MessageLite message) {
                 finished(this, message, status, System.nanoTime() - startNanos);
             }
+            // The transport bounds the responses that wait, and a batch of reads may keep this call for longer.
+            response = null;
         }
     }
 

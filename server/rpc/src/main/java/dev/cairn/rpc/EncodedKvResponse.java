@@ -3,6 +3,7 @@ package dev.cairn.rpc;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
+import dev.cairn.http2.HeldBytes;
 import dev.cairn.member.api.DeferredResponse;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
@@ -68,7 +69,7 @@ record EncodedKvResponse(byte[] header, DeferredResponse rest) implements Encode
         rest.close();
     }
 
-    private static final class Stream extends EncodedStream {
+    private static final class Stream extends EncodedStream implements HeldBytes {
         private final ByteBuffer header;
         private final DeferredResponse rest;
 
@@ -76,6 +77,11 @@ record EncodedKvResponse(byte[] header, DeferredResponse rest) implements Encode
             super(Math.toIntExact(answer.encodedSize()));
             this.header = ByteBuffer.wrap(answer.header);
             this.rest = answer.rest;
+        }
+
+        @Override
+        public int heldBytes() {
+            return Math.toIntExact(rest.heldBytes());
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.cairn.rpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import dev.cairn.http2.HeldBytes;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.DeferredRange;
 import java.io.IOException;
@@ -21,11 +22,12 @@ import org.jspecify.annotations.Nullable;
  * <p>The key-values are already encoded. On the wire an embedded message consists of tag, length and its bytes, so only
  * tag and length have to be added.
  */
-final class EncodedRangeStream extends EncodedStream {
+final class EncodedRangeStream extends EncodedStream implements HeldBytes {
     /** The size of the pieces in which the deferred part is written when the transport reads everything at once. */
     private static final int PIECE_BYTES = 16 << 10;
 
     private final @Nullable DeferredRange deferred;
+    private final int heldBytes;
 
     /**
      * The key-values in memory that are not started yet. Sent ones are released, and so is the response itself, because
@@ -47,6 +49,12 @@ final class EncodedRangeStream extends EncodedStream {
         this.keyValues = answer.result().keyValues().iterator();
         this.fields = encode(answer.beginSize(), answer::writeBegin);
         this.end = encode(answer.endSize(), answer::writeEnd);
+        this.heldBytes = (int) (answer.encodedSize() - (deferred == null ? 0 : deferred.encodedBytes()));
+    }
+
+    @Override
+    public int heldBytes() {
+        return heldBytes;
     }
 
     private interface Fields {

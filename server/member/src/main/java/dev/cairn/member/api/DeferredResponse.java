@@ -171,6 +171,11 @@ public final class DeferredResponse implements MessageLite, AutoCloseable {
         return bytes;
     }
 
+    /** The length without the key-values that are still in the store. */
+    public long heldBytes() {
+        return parts.stream().mapToLong(each -> each.bytes().size()).sum();
+    }
+
     /**
      * Writes the next bytes until the target is full or all are written. May keep a transaction on the store open while
      * it writes, so the target should be short.

@@ -3,6 +3,7 @@ package dev.cairn.transport.net;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.http2.GrpcSettings;
+import dev.cairn.http2.ResponseBacklog;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.tls.ClientTls;
 import dev.cairn.transport.tls.ServerTls;
@@ -75,14 +76,16 @@ public final class ClientPort {
     private final EventLoops loops;
     private final Duration firstBytesLimit;
     private final @Nullable ServerTls tls;
+    private final ResponseBacklog backlog;
 
     private ClientPort(ServerConfig config, EventLoops loops, Duration firstBytesLimit, @Nullable ServerTls tls) {
         this.tls = tls;
         this.config = config;
         this.loops = loops;
         this.firstBytesLimit = firstBytesLimit;
-        this.http = new HttpListeners(gate, loops, firstBytesLimit, config.socketReusePort());
-        this.metrics = new HttpListeners(metricsGate, loops, firstBytesLimit, config.socketReusePort());
+        this.backlog = ResponseBacklog.ofHeap(config.heapBytes());
+        this.http = new HttpListeners(gate, loops, firstBytesLimit, config.socketReusePort(), backlog);
+        this.metrics = new HttpListeners(metricsGate, loops, firstBytesLimit, config.socketReusePort(), backlog);
     }
 
     /**
@@ -213,7 +216,7 @@ public final class ClientPort {
         int messageBytesMax = messageBytesMax(config);
         int bodyBytesMax = saturate(2L * messageBytesMax);
         FirstBytesHandler.Protocol http1 =
-                http == null ? null : after -> Http1Handler.install(after, http, bodyBytesMax);
+                http == null ? null : after -> Http1Handler.install(after, http, bodyBytesMax, null, backlog);
         ProtocolDetection beginning =
                 new ProtocolDetection(gate, firstBytesLimit, http1, front(gate, urls, protocols(http != null)));
         GrpcSettings settings = new GrpcSettings(
@@ -240,6 +243,7 @@ public final class ClientPort {
                         loops,
                         beginning,
                         settings,
+                        backlog,
                         methods,
                         tracers,
                         options,

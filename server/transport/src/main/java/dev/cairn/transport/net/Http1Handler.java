@@ -1,5 +1,7 @@
 package dev.cairn.transport.net;
 
+import dev.cairn.http2.FullSocket;
+import dev.cairn.http2.ResponseBacklog;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;
@@ -58,7 +60,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Answers the HTTP/1 requests of one connection, one at a time. If a client sends more requests before it has its
  * response (pipelining), the connection is not read meanwhile, and the few requests that were already decoded are
- * queued in order. Confined to the connection's event loop.
+ * queued in order. The next request also waits while the socket is full. Confined to the connection's event loop.
  *
  * <p>A connection is closed if it is idle between requests for longer than the idle limit, or if sending a request
  * takes longer than that. A request in progress has no limit here: its handler sets one. When the port stops, a
@@ -104,15 +106,20 @@ final class Http1Handler extends ChannelDuplexHandler {
 
     /** Adds the codec and a handler of this class after the given context. */
     static void install(ChannelHandlerContext after, HttpHandler handler, int bodyBytesMax) {
-        install(after, handler, bodyBytesMax, null);
+        install(after, handler, bodyBytesMax, null, null);
     }
 
     /**
      * @param inParts handles the requests that it knows before their bodies are complete, and passes on all others; may
      *     be null. Its requests may last for any time, so the idle limit then closes only a connection that is silent
+     * @param backlog counts what a client does not read; may be null
      */
     static void install(
-            ChannelHandlerContext after, HttpHandler handler, int bodyBytesMax, @Nullable ChannelHandler inParts) {
+            ChannelHandlerContext after,
+            HttpHandler handler,
+            int bodyBytesMax,
+            @Nullable ChannelHandler inParts,
+            @Nullable ResponseBacklog backlog) {
         // Each handler is added directly after the given one, so the last one comes first.
         String name = after.name();
         Http1Handler last = new Http1Handler(handler, bodyBytesMax);
@@ -129,6 +136,13 @@ final class Http1Handler extends ChannelDuplexHandler {
             after.pipeline().addAfter(name, null, last.traffic);
         }
         after.pipeline().addAfter(name, null, new HttpServerCodec(LINE_BYTES_MAX, HEADER_BYTES_MAX, CHUNK_BYTES_MAX));
+        if (backlog != null) {
+            after.pipeline()
+                    .addAfter(
+                            name,
+                            null,
+                            new FullSocket(backlog.share(after.channel().remoteAddress())));
+        }
     }
 
     @Override
@@ -148,6 +162,9 @@ final class Http1Handler extends ChannelDuplexHandler {
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) throws Exception {
+        if (!inWork && !waiting.isEmpty() && ctx.channel().isWritable()) {
+            ctx.executor().execute(() -> workNext(ctx));
+        }
         HttpStream held = stream;
         if (held != null && ctx.channel().isWritable()) {
             // Submitted as a task, because this event may have been caused by a write that is still running.
@@ -187,7 +204,7 @@ final class Http1Handler extends ChannelDuplexHandler {
             request.release();
             return;
         }
-        if (!inWork) {
+        if (!inWork && waiting.isEmpty() && ctx.channel().isWritable()) {
             work(ctx, request);
             return;
         }
@@ -309,13 +326,19 @@ final class Http1Handler extends ChannelDuplexHandler {
             return;
         }
         ctx.writeAndFlush(end);
-        FullHttpRequest next = waiting.poll();
-        if (next != null) {
-            work(ctx, next);
-            return;
+        if (!workNext(ctx)) {
+            restartIdleTimer(ctx);
+            ctx.channel().config().setAutoRead(waiting.isEmpty());
         }
-        restartIdleTimer(ctx);
-        ctx.channel().config().setAutoRead(true);
+    }
+
+    /** Returns whether a queued request has begun. */
+    private boolean workNext(ChannelHandlerContext ctx) {
+        if (inWork || lastResponse || waiting.isEmpty() || !ctx.channel().isWritable()) {
+            return false;
+        }
+        work(ctx, waiting.remove());
+        return true;
     }
 
     private void begin(
@@ -374,7 +397,10 @@ final class Http1Handler extends ChannelDuplexHandler {
 
     private void received(ChannelHandlerContext ctx, WebSocketFrame frame) {
         if (frame instanceof PingWebSocketFrame) {
-            ctx.writeAndFlush(new PongWebSocketFrame(frame.content().retain()));
+            // Pongs would pile up for a client that does not read.
+            if (ctx.channel().isWritable()) {
+                ctx.writeAndFlush(new PongWebSocketFrame(frame.content().retain()));
+            }
         } else if (frame instanceof CloseWebSocketFrame end) {
             notifyLost();
             int code = end.statusCode();

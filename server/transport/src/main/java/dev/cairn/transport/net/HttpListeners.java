@@ -1,6 +1,7 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.config.EtcdUrl;
+import dev.cairn.http2.ResponseBacklog;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.tls.CertificateAddress;
@@ -58,11 +59,19 @@ public final class HttpListeners {
     private final EventLoops loops;
     private final Duration firstBytesLimit;
     private final boolean reusePort;
+    private final @Nullable ResponseBacklog backlog;
     private final List<Channel> listeners = new ArrayList<>();
     private final List<Path> socketFiles = new ArrayList<>();
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-    HttpListeners(ServingGate gate, EventLoops loops, Duration firstBytesLimit, boolean reusePort) {
+    /** @param backlog null if the responses have bounds of their own, as those to other members */
+    HttpListeners(
+            ServingGate gate,
+            EventLoops loops,
+            Duration firstBytesLimit,
+            boolean reusePort,
+            @Nullable ResponseBacklog backlog) {
+        this.backlog = backlog;
         this.gate = gate;
         this.loops = loops;
         this.firstBytesLimit = firstBytesLimit;
@@ -75,7 +84,7 @@ public final class HttpListeners {
      * @param reusePort whether to set SO_REUSEPORT
      */
     public static HttpListeners on(EventLoops loops, boolean reusePort) {
-        return new HttpListeners(new ServingGate(), loops, FIRST_BYTES_LIMIT, reusePort);
+        return new HttpListeners(new ServingGate(), loops, FIRST_BYTES_LIMIT, reusePort, null);
     }
 
     /** Binds one address without TLS. See the other {@code bind}. */
@@ -147,7 +156,7 @@ public final class HttpListeners {
                     gate,
                     firstBytesLimit,
                     null,
-                    after -> Http1Handler.install(after, handler, bodyBytesMax, inParts.get()),
+                    after -> Http1Handler.install(after, handler, bodyBytesMax, inParts.get(), backlog),
                     early);
             channel.pipeline().addLast(front == null ? first : front.apply(first));
         });

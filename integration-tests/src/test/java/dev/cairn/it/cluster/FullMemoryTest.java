@@ -1,0 +1,283 @@
+package dev.cairn.it.cluster;
+
+import static dev.cairn.testing.history.Messages.bytes;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.HashKVRequest;
+import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.SnapshotRequest;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Goal: clients that do not read cannot fill a member's memory, and a member whose memory is full exits. */
+@Tag("cluster")
+@Timeout(300)
+class FullMemoryTest {
+    private static final String HEAP = "-Xmx48m";
+    private static final Duration EXIT_LIMIT = Duration.ofSeconds(30);
+
+    private static final int DATA = 0;
+    private static final int HEADERS = 1;
+    private static final int RST_STREAM = 3;
+    private static final int SETTINGS = 4;
+    private static final int END_STREAM = 1;
+    private static final int ACK = 1;
+    private static final int END_HEADERS = 4;
+
+    @TempDir
+    Path directory;
+
+    private ServerProcess started(String options, String... flags) {
+        ServerProcess server =
+                ServerProcess.prepare(Group.ours(), directory, flags).withVariables(Map.of("CAIRN_JAVA_OPTS", options));
+        server.start();
+        return server;
+    }
+
+    /** A client of HTTP/2 that never opens its flow-control windows. */
+    private static final class ClosedWindow implements AutoCloseable {
+        private final Socket socket;
+        private final DataOutputStream out;
+        private final DataInputStream in;
+        private int stream = -1;
+
+        ClosedWindow(ServerProcess server) throws IOException {
+            socket = new Socket("127.0.0.1", server.clientPort());
+            socket.setSoTimeout((int) EXIT_LIMIT.toMillis());
+            socket.setTcpNoDelay(true);
+            out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
+            in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+            out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+            sync();
+        }
+
+        private void frame(int type, int flags, int id, byte[] payload) throws IOException {
+            out.writeInt(payload.length << 8 | type);
+            out.writeByte(flags);
+            out.writeInt(id);
+            out.write(payload);
+        }
+
+        void begin(String method) throws IOException {
+            ByteArrayOutputStream block = new ByteArrayOutputStream();
+            // POST and http, as indexes into the static table.
+            block.writeBytes(new byte[] {(byte) 0x83, (byte) 0x86});
+            for (String[] field : new String[][] {{":path", method}, {"content-type", "application/grpc"}}) {
+                block.write(0);
+                for (String text : field) {
+                    block.write(text.length());
+                    block.writeBytes(text.getBytes(US_ASCII));
+                }
+            }
+            stream += 2;
+            frame(HEADERS, END_HEADERS, stream, block.toByteArray());
+        }
+
+        void get(String key, boolean serializable) throws IOException {
+            begin("/etcdserverpb.KV/Range");
+            MessageLite request = RangeRequest.newBuilder()
+                    .setKey(bytes(key))
+                    .setSerializable(serializable)
+                    .build();
+            int size = request.getSerializedSize();
+            byte[] message = ByteBuffer.allocate(5 + size)
+                    .put((byte) 0)
+                    .putInt(size)
+                    .put(request.toByteArray())
+                    .array();
+            frame(DATA, END_STREAM, stream, message);
+        }
+
+        void reset() throws IOException {
+            frame(RST_STREAM, 0, stream, new byte[] {0, 0, 0, 8});
+        }
+
+        /** Waits until the server has read all frames. */
+        void sync() throws IOException {
+            frame(SETTINGS, 0, 0, new byte[0]);
+            out.flush();
+            boolean acknowledged = false;
+            while (!acknowledged) {
+                int head = in.readInt();
+                int flags = in.readByte();
+                in.skipNBytes(Integer.BYTES + (head >>> 8));
+                acknowledged = (head & 0xff) == SETTINGS && flags == ACK;
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            socket.close();
+        }
+    }
+
+    private static void assertServes(ServerProcess server, Client client) {
+        assertThat(server.log()).doesNotContain("OutOfMemoryError");
+        client.put("after", "v", 0);
+    }
+
+    @Test
+    void shouldOutlastClientsThatDoNotOpenTheirWindows() throws IOException {
+        try (ServerProcess server = started(HEAP);
+                Client client = new Client(server);
+                ClosedWindow resetting = new ClosedWindow(server);
+                ClosedWindow small = new ClosedWindow(server);
+                ClosedWindow large = new ClosedWindow(server)) {
+            client.put("large", "v".repeat(1 << 20), 0);
+            for (int round = 0; round < 100; round++) {
+                for (int i = 0; i < 500; i++) {
+                    resetting.get("missing", true);
+                    resetting.reset();
+                }
+                resetting.sync();
+            }
+            assertThat(server.log()).doesNotContain("dropping responses");
+            for (int i = 0; i < 400; i++) {
+                large.get("large", i % 2 == 0);
+            }
+            large.sync();
+            assertThat(client.values("large", "")).hasSize(1);
+            for (int round = 0; round < 100; round++) {
+                for (int i = 0; i < 500; i++) {
+                    small.get("missing", true);
+                }
+                small.sync();
+            }
+            assertServes(server, client);
+        }
+    }
+
+    @Test
+    void shouldAnswerPipelinedRequestsAsTheClientReads() throws IOException {
+        String body = "{\"key\":\"aw==\",\"serializable\":true}";
+        String head = "POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: " + body.length() + "\r\n";
+        int requests = 500;
+        byte[] all = ((head + "\r\n" + body).repeat(requests - 1) + head + "Connection: close\r\n\r\n" + body)
+                .getBytes(US_ASCII);
+        List<Socket> sockets = new ArrayList<>();
+        try (ServerProcess server = started(HEAP + " -XX:MaxDirectMemorySize=32m");
+                Client client = new Client(server)) {
+            client.put("k", ByteString.copyFrom(new byte[24_000]));
+            for (int i = 0; i < 10; i++) {
+                sockets.add(new Socket("127.0.0.1", server.clientPort()));
+                sockets.get(i).setSoTimeout((int) EXIT_LIMIT.toMillis());
+                sockets.get(i).getOutputStream().write(all);
+            }
+            assertServes(server, client);
+            for (Socket socket : sockets) {
+                String responses = new String(socket.getInputStream().readAllBytes(), US_ASCII);
+                assertThat(Pattern.compile("HTTP/1.1 200")
+                                .matcher(responses)
+                                .results()
+                                .count())
+                        .isEqualTo(requests);
+            }
+            assertServes(server, client);
+        } finally {
+            for (Socket socket : sockets) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void shouldExitWhenTheHeapIsFull() {
+        try (ServerProcess server = started(HEAP, "--max-request-bytes=100000000")) {
+            assertExits(server, "Java heap space", () -> {
+                try (ClosedWindow client = new ClosedWindow(server)) {
+                    client.begin("/etcdserverpb.KV/Put");
+                    client.frame(
+                            DATA,
+                            0,
+                            1,
+                            ByteBuffer.allocate(5).putInt(1, 90_000_000).array());
+                    for (int i = 0; i < 5000; i++) {
+                        client.frame(DATA, 0, 1, new byte[16_384]);
+                        client.sync();
+                    }
+                }
+            });
+        }
+    }
+
+    /** Netty passes this error to the connection's handlers, and goes on. */
+    @Test
+    void shouldExitWhenDirectMemoryIsFull() {
+        try (ServerProcess server = started("-XX:MaxDirectMemorySize=24m", "--max-request-bytes=100000000")) {
+            assertExits(server, "direct buffer memory", () -> {
+                try (Socket socket = new Socket("127.0.0.1", server.clientPort())) {
+                    socket.getOutputStream()
+                            .write("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 90000000\r\n\r\n"
+                                    .getBytes(US_ASCII));
+                    socket.getOutputStream().write(new byte[50_000_000]);
+                }
+            });
+            assertThat(server.log()).containsPattern("\"level\":\"fatal\".*out of memory; exiting");
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void shouldExitWhenAThreadCannotStart() throws IOException {
+        try (ServerProcess server = started("-Xss512m");
+                Client client = new Client(server)) {
+            client.put("connected", "v", 0);
+            String status = Files.readString(Path.of("/proc/" + server.pid() + "/status"));
+            long bytes = Long.parseLong(status.replaceFirst("(?s).*VmSize:\\s*(\\d+).*", "$1")) << 10;
+            // Leaves room for everything but another stack.
+            Command.run(List.of("prlimit", "--pid=" + server.pid(), "--as=" + (bytes + (256 << 20))), Group.LIMIT)
+                    .success();
+            assertExits(server, "unable to create native thread", () -> {
+                // Each call starts a thread of another pool. An idle thread that ends meanwhile leaves room for one.
+                var maintenance = MaintenanceGrpc.newFutureStub(client.channel());
+                var unusedHash = maintenance.hashKV(HashKVRequest.getDefaultInstance());
+                MaintenanceGrpc.newBlockingStub(client.channel()).snapshot(SnapshotRequest.getDefaultInstance());
+                try (Socket socket = new Socket("127.0.0.1", server.clientPort())) {
+                    socket.setSoTimeout((int) EXIT_LIMIT.toMillis());
+                    socket.getOutputStream().write("GET /livez HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+                    socket.getInputStream().readAllBytes();
+                }
+            });
+        }
+    }
+
+    private interface Filling {
+        void run() throws IOException;
+    }
+
+    private static void assertExits(ServerProcess server, String reason, Filling filling) {
+        String end = "the client has sent everything";
+        try {
+            filling.run();
+        } catch (IOException e) {
+            end = e.toString();
+        }
+        assertThat(server.awaitEnd(EXIT_LIMIT)).as(end).isEqualTo(3);
+        assertThat(server.log()).containsPattern("Terminating due to .*OutOfMemoryError: .*" + reason);
+    }
+}

@@ -1,0 +1,112 @@
+package dev.cairn.http2;
+
+import java.net.SocketAddress;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds the memory of responses that wait for their clients, over all connections of a port. Thread-safe. A response
+ * that is written at once is not counted. There are two rules:
+ *
+ * <ul>
+ *   <li>A connection adds a response only while it holds less than four times the room that is left. So those that hold
+ *       the most are refused first, and leave room for the others.
+ *   <li>While more than half of the limit is taken, responses are dropped whose client has taken nothing of them for
+ *       {@link #IDLE_LOOKS} looks in a row.
+ * </ul>
+ */
+public final class ResponseBacklog {
+    /** The interval in which a connection looks at what waits. */
+    static final long LOOK_MILLIS = 1000;
+
+    /** More than one, so that a pause of this process is not held against a client. */
+    static final int IDLE_LOOKS = 3;
+
+    private static final int HEAP_PARTS = 4;
+    private static final int ROOM_TIMES = 4;
+    private static final Logger LOG = LoggerFactory.getLogger(ResponseBacklog.class);
+
+    private final long bytesMax;
+    private final AtomicLong taken = new AtomicLong();
+
+    private ResponseBacklog(long bytesMax) {
+        this.bytesMax = bytesMax;
+    }
+
+    /** The limit is a quarter of the heap. */
+    public static ResponseBacklog ofHeap(long heapBytes) {
+        return new ResponseBacklog(heapBytes / HEAP_PARTS);
+    }
+
+    /** The bytes that all connections hold now. */
+    public long bytesTaken() {
+        return taken.get();
+    }
+
+    /** Opens the empty share of a connection. */
+    public Share share(@Nullable SocketAddress client) {
+        return new Share(client);
+    }
+
+    /** What one connection holds. Confined to its event loop. */
+    public final class Share {
+        private final @Nullable SocketAddress client;
+        private long held;
+        private boolean logged;
+
+        private Share(@Nullable SocketAddress client) {
+            this.client = client;
+        }
+
+        /** What a response of this size counts. Huge ones have a bound where they are built, and must leave room. */
+        long countOf(long bytes) {
+            return Math.min(bytes, bytesMax / ROOM_TIMES);
+        }
+
+        /** Counts a response that begins to wait. Returns false if it must be dropped instead. */
+        boolean admit(long bytes) {
+            if (held >= ROOM_TIMES * (bytesMax - taken.get())) {
+                return refuse();
+            }
+            add(bytes);
+            return true;
+        }
+
+        /** Counts more bytes for a client that has stopped reading. Returns false if it must be dropped instead. */
+        boolean keepIdle(long moreBytes) {
+            if (taken.get() + moreBytes > bytesMax / 2) {
+                return refuse();
+            }
+            add(moreBytes);
+            return true;
+        }
+
+        /** Returns bytes that were counted. */
+        void release(long bytes) {
+            add(-bytes);
+        }
+
+        private void add(long bytes) {
+            if (bytes != 0) {
+                held += bytes;
+                taken.addAndGet(bytes);
+            }
+        }
+
+        private boolean refuse() {
+            if (!logged) {
+                logged = true;
+                LOG.atWarn()
+                        .setMessage("dropping responses that a client does not take in time")
+                        .addKeyValue("remote-addr", String.valueOf(client))
+                        .addKeyValue("connection-bytes", held)
+                        .addKeyValue("total-bytes", taken.get())
+                        .addKeyValue("limit-bytes", bytesMax)
+                        .log();
+            }
+            return false;
+        }
+    }
+}
