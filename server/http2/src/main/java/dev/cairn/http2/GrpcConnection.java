@@ -767,6 +767,11 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
         queue.add(stream);
     }
 
+    /** The number of streams that wait for room, including some that have ended. */
+    int queuedStreams() {
+        return queue.size();
+    }
+
     void remove(ConnectionStream stream) {
         streams.remove(stream.id);
         // A queue that the client's window holds up keeps the streams that have ended. Each sweep at least halves it.

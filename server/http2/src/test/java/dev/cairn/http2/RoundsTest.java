@@ -59,6 +59,22 @@ class RoundsTest {
         assertThat(server.ended).hasSize(2);
     }
 
+    @Test
+    void shouldForgetStreamsThatAreResetWhileTheConnectionWindowIsClosed() {
+        channel.pipeline().addLast(server.connections.newConnection(Attributes.EMPTY, false));
+        requests.writeBytes(Http2.PREFACE);
+        add(Http2.SETTINGS, 0, 0, new byte[0]);
+        ask(1, Http2.INITIAL_WINDOW);
+        for (int stream = 3; stream < 2000; stream += 2) {
+            ask(stream, 10);
+            add(Http2.RST_STREAM, 0, stream, new byte[] {0, 0, 0, Http2.CANCEL});
+            send();
+            rounds();
+        }
+        assertThat(server.ended).hasSize(999);
+        assertThat(channel.pipeline().get(GrpcConnection.class).queuedStreams()).isLessThan(3);
+    }
+
     /** Returns the number of bytes that each turn of the loop writes, until nothing is left. */
     private List<Integer> rounds() {
         List<Integer> rounds = new ArrayList<>();
