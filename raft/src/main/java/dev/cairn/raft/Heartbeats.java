@@ -1,7 +1,6 @@
 package dev.cairn.raft;
 
 import com.google.protobuf.ByteString;
-import java.nio.ByteBuffer;
 
 /**
  * Numbers the heartbeats that a node broadcasts, from 1 and across its terms. The number is in the heartbeat's
@@ -24,7 +23,12 @@ final class Heartbeats {
 
     /** Counts a heartbeat, and returns its context. */
     ByteString send() {
-        return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, MARK | ++sent));
+        long bits = MARK | ++sent;
+        byte[] context = new byte[Long.BYTES];
+        for (int i = context.length - 1; i >= 0; i--, bits >>>= Byte.SIZE) {
+            context[i] = (byte) bits;
+        }
+        return ByteString.copyFrom(context);
     }
 
     /** The number in the context of a response; 0 if this node has sent no such heartbeat. */
@@ -39,8 +43,13 @@ final class Heartbeats {
     }
 
     private static long decode(ByteString context) {
-        long bits =
-                context.size() == Long.BYTES ? context.asReadOnlyByteBuffer().getLong() : 0;
+        if (context.size() != Long.BYTES) {
+            return 0;
+        }
+        long bits = 0;
+        for (int i = 0; i < Long.BYTES; i++) {
+            bits = bits << Byte.SIZE | Byte.toUnsignedLong(context.byteAt(i));
+        }
         return (bits & ~NUMBER_BITS) == MARK ? bits & NUMBER_BITS : 0;
     }
 
