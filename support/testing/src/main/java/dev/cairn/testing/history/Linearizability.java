@@ -333,14 +333,21 @@ public final class Linearizability {
                     .anyMatch(other -> other.isUnknown()
                             && other.request().equals(new Request.Revoke(lease))
                             && other.calledAt() <= operation.returnedAt());
-            return mayHaveEnded ? state.apply(new Request.Revoke(lease)).state() : null;
+            KvState ended = state.apply(new Request.Revoke(lease)).state();
+            // A transaction is refused only if it takes the branch with the lease.
+            return mayHaveEnded && ended.apply(operation.request()).response().result() instanceof Response.LeaseRefused
+                    ? ended
+                    : null;
         }
 
+        /** The first lease that the request names. */
         private static @Nullable Long leaseOf(Request request) {
-            if (request instanceof Request.Put put) {
-                return put.lease();
+            if (request instanceof Request.Revoke revoke) {
+                return revoke.lease();
             }
-            return request instanceof Request.Revoke revoke ? Long.valueOf(revoke.lease()) : null;
+            List<Long> leases = new ArrayList<>();
+            puts(request, put -> leases.add(put.lease()));
+            return leases.stream().filter(lease -> lease != 0).findFirst().orElse(null);
         }
 
         /** Whether the step agrees with everything that was observed of its revision. */

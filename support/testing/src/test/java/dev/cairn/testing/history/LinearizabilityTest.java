@@ -196,6 +196,19 @@ class LinearizabilityTest {
     }
 
     @Test
+    void shouldRefuseATransactionOnlyIfItsBranchHasALeaseThatMayHaveEnded() {
+        List<Request> withLease = List.of(new Put("a", "1"), new Put("b", "1", 7));
+        op(0, 1, new Grant(7), 1, DONE);
+        unknown(1, new Revoke(7));
+        op(2, 3, new Txn(List.of(), withLease, List.of()), 0, new Response.LeaseRefused());
+        assertHolds();
+
+        history.remove(history.size() - 1);
+        op(2, 3, new Txn(List.of(), List.of(), withLease), 0, new Response.LeaseRefused());
+        assertFails();
+    }
+
+    @Test
     void shouldClassifyRandomHistories() {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
