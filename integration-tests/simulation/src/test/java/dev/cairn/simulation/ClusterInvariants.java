@@ -2,6 +2,8 @@ package dev.cairn.simulation;
 
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.IdSet;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,7 +19,7 @@ import java.util.function.LongSupplier;
  *   <li>Log matching: term and index identify an entry, its content and the term of its predecessor.
  *   <li>Leader completeness: once an entry is committed, no later term writes another entry at its index to any log.
  *   <li>Commitment: all members that know an index to be committed have the same entry there.
- *   <li>Leases end for good: see {@link #endedAt}.
+ *   <li>A leader commits only an entry of its own term that is on the disks of a quorum.
  *   <li>State machine safety: at each index, all members have applied the same changes to their stores.
  * </ul>
  */
@@ -38,17 +40,72 @@ final class ClusterInvariants {
     private final TreeMap<Place, Known> entries = new TreeMap<>();
     private final TreeMap<Long, Committed> committed = new TreeMap<>();
     private final TreeMap<Long, Long> digests = new TreeMap<>();
-    private final TreeMap<Long, Long> ends = new TreeMap<>();
+    private final TreeMap<Long, Long> electedAt = new TreeMap<>();
+    private final TreeMap<Long, DurableState> disks = new TreeMap<>();
+    private final TreeMap<Long, Long> confirmedFor = new TreeMap<>();
     private final Set<Long> removed = new HashSet<>();
     private final LongSupplier now;
+    private long knownCommit;
 
     ClusterInvariants(LongSupplier now) {
         this.now = now;
     }
 
+    /** The highest index that any member has applied. */
+    long appliedIndex() {
+        return committed.isEmpty() ? 0 : committed.lastKey();
+    }
+
     /** The highest index that any member has known to be committed. */
     long committedIndex() {
-        return committed.isEmpty() ? 0 : committed.lastKey();
+        return knownCommit;
+    }
+
+    void knowsCommitted(long index) {
+        knownCommit = Math.max(knownCommit, index);
+    }
+
+    /** Whether a member has applied an entry of this term at this index. */
+    boolean isApplied(long index, long term) {
+        Committed known = committed.get(index);
+        return known != null && known.entryTerm() == term;
+    }
+
+    /** What the member has made durable so far. */
+    DurableState diskOf(long member) {
+        return disks.computeIfAbsent(member, id -> new DurableState(id, this));
+    }
+
+    /** The member has lost its disk. */
+    void forgets(long member) {
+        disks.remove(member);
+    }
+
+    /** Whether a majority of these voters has the entry on its disks. */
+    boolean isOnQuorum(IdSet voters, long index, long term) {
+        return Arrays.stream(voters.toArray())
+                        .filter(voter -> diskOf(voter).holds(index, term))
+                        .count()
+                > voters.size() / 2;
+    }
+
+    /** A leader that a quorum has followed at this time has answered a read request of the member. */
+    void grantsRead(long member, long confirmedAt) {
+        confirmedFor.merge(member, confirmedAt, Math::max);
+    }
+
+    /** The latest time of {@link #grantsRead}. */
+    long readConfirmedAt(long member) {
+        return confirmedFor.getOrDefault(member, 0L);
+    }
+
+    long lastElectionAt() {
+        return electedAt.isEmpty() ? 0 : electedAt.lastEntry().getValue();
+    }
+
+    /** When the leader of this term was elected. */
+    long electedAt(long term) {
+        return electedAt.getOrDefault(term, 0L);
     }
 
     /** The number of terms that had a leader. */
@@ -57,6 +114,7 @@ final class ClusterInvariants {
     }
 
     void leads(long member, long term) {
+        electedAt.putIfAbsent(term, now.getAsLong());
         Long other = leaderOfTerm.putIfAbsent(term, member);
         if (other != null && other != member) {
             throw new AssertionError("election safety: term " + term + " is led by " + Long.toHexString(other) + " and "
@@ -109,16 +167,6 @@ final class ClusterInvariants {
     /** Whether any member has applied the removal of this one. */
     boolean isRemoved(long member) {
         return removed.contains(member);
-    }
-
-    /** Called when a member has applied the end of a lease. */
-    void ends(long lease) {
-        ends.putIfAbsent(lease, now.getAsLong());
-    }
-
-    /** When the first member removed the lease; {@link Long#MAX_VALUE} while the lease exists. */
-    long endedAt(long lease) {
-        return ends.getOrDefault(lease, Long.MAX_VALUE);
     }
 
     /** The digest of all changes up to this index. */

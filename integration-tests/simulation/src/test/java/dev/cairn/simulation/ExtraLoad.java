@@ -23,10 +23,10 @@ record ExtraLoad(boolean large, long quotaBytes, boolean users, boolean floods, 
     static ExtraLoad draw(long seed) {
         SplittableRandom random = new SplittableRandom(~seed);
         return new ExtraLoad(
+                random.nextInt(10) == 0,
+                random.nextInt(6) == 0 ? random.nextLong(QUOTA_BYTES_MIN, QUOTA_BYTES_MAX) : NO_QUOTA,
                 random.nextInt(4) == 0,
-                random.nextInt(4) == 0 ? random.nextLong(QUOTA_BYTES_MIN, QUOTA_BYTES_MAX) : NO_QUOTA,
-                random.nextInt(4) == 0,
-                random.nextInt(8) == 0,
+                random.nextInt(100) == 0,
                 random.nextInt(3) == 0);
     }
 }

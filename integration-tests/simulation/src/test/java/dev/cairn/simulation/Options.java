@@ -9,36 +9,29 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * The properties of the cluster and its faults, derived from the seed: many different clusters find more bugs than a
- * single configuration with all faults. Immutable.
+ * The properties of the cluster, its clients and its faults, derived from the seed: many different clusters find more
+ * bugs than a single configuration with all faults. Immutable.
  *
- * @param faultsPerMinute the frequency of faults, in simulated time
+ * @param drift by which fraction a clock may run fast or slow
  * @param snapshots whether members keep only a short part of their logs, so that slow members receive a snapshot
  * @param compacts whether the history of keys is compacted
- * @param eager whether members crash immediately after sending a promise, and restart at once
+ * @param checkpoints whether leaders record the remaining TTL of leases, each second
  */
 record Options(
         int members,
-        int clients,
-        int keys,
-        long thinkNanosMax,
-        int faultsPerMinute,
-        boolean crashes,
-        boolean cutsPower,
-        boolean partitions,
-        boolean pauses,
-        boolean clockJumps,
-        boolean stallsDisks,
         boolean reconfigures,
-        boolean transfers,
-        boolean badNetwork,
         long syncNanosMax,
         double drift,
         boolean preVote,
-        boolean eager,
         boolean snapshots,
         boolean compacts,
+        boolean checkpoints,
+        FaultMix faults,
+        Workload workload,
         ExtraLoad extraLoad) {
+    static final long ELECTION_NANOS = 1_000_000_000L;
+    static final long REQUEST_TIMEOUT_NANOS = 5_000_000_000L + 2 * ELECTION_NANOS;
+
     private static final long EVERY_ENTRY = 1_000_000;
     private static final long FEW_ENTRIES = 3;
     private static final long ENTRIES_BETWEEN_SNAPSHOTS = 10;
@@ -46,15 +39,13 @@ record Options(
     /** Fast enough for the writes of a flood, so that they are not combined into fewer and larger ones. */
     private static final long QUICK_SYNC_NANOS = 200_000;
 
-    private static final int FEW_FAULTS = 5;
-
     /** The configuration of a member with these further flags. */
     ServerConfig config(List<String> more) {
         List<String> flags = new ArrayList<>(List.of(
                 "--name=simulated",
                 "--data-dir=nowhere",
                 "--heartbeat-interval=100",
-                "--election-timeout=1000",
+                "--election-timeout=" + ELECTION_NANOS / 1_000_000,
                 "--pre-vote=" + preVote,
                 "--snapshot-count=" + (snapshots ? ENTRIES_BETWEEN_SNAPSHOTS : EVERY_ENTRY),
                 "--snapshot-catchup-entries=" + (snapshots ? FEW_ENTRIES : EVERY_ENTRY),
@@ -62,6 +53,7 @@ record Options(
                 "--max-wals=2",
                 "--max-learners=2",
                 "--quota-backend-bytes=" + extraLoad.quotaBytes(),
+                "--feature-gates=LeaseCheckpoint=" + checkpoints,
                 "--watch-progress-notify-interval=5s"));
         flags.addAll(more);
         Outcome outcome = CommandLine.read(flags, Map.of());
@@ -71,28 +63,29 @@ record Options(
         throw new AssertionError("invalid flags: " + outcome);
     }
 
+    /** The shortest time in which a clock can advance by this much. */
+    long shortest(long nanos) {
+        return (long) (nanos / (1 + drift));
+    }
+
+    /** The longest time that a clock can take to advance by this much. */
+    long longest(long nanos) {
+        return (long) (nanos / (1 - drift));
+    }
+
     static Options draw(SplittableRandom random, ExtraLoad extraLoad) {
+        int members = (int) Weights.oneOf(random, 1, 2, 3, 3, 3, 3, 3, 3, 3, 4, 5, 5);
         return new Options(
-                random.nextInt(4) == 0 ? 5 : 3,
-                2 + random.nextInt(5),
-                2 + random.nextInt(6),
-                1_000_000L * (60 + random.nextInt(300)),
-                unlessFlooded(extraLoad, 20 + random.nextInt(100), FEW_FAULTS),
-                random.nextInt(4) != 0,
-                random.nextBoolean(),
-                random.nextInt(4) != 0,
-                random.nextBoolean(),
-                random.nextInt(4) == 0,
-                random.nextBoolean(),
-                random.nextInt(3) == 0,
-                random.nextInt(3) == 0,
-                random.nextBoolean(),
-                unlessFlooded(extraLoad, 1_000_000L * (1 + random.nextInt(20)), QUICK_SYNC_NANOS),
+                members,
+                random.nextInt(members == 1 ? 2 : 4) == 0,
+                extraLoad.floods() ? QUICK_SYNC_NANOS : syncNanosMax(random),
                 random.nextBoolean() ? 0 : 0.05,
-                random.nextInt(3) != 0,
-                random.nextInt(3) == 0,
+                random.nextInt(4) != 0,
                 random.nextBoolean(),
                 random.nextBoolean(),
+                random.nextInt(5) == 0,
+                FaultMix.draw(random, extraLoad.floods()),
+                Workload.draw(random),
                 extraLoad);
     }
 
@@ -102,25 +95,15 @@ record Options(
     static Options storm(SplittableRandom random) {
         return new Options(
                 random.nextInt(3) == 0 ? 5 : 3,
-                2 + random.nextInt(2),
-                2,
-                1_000_000L * (100 + random.nextInt(300)),
-                200 + random.nextInt(200),
-                true,
                 random.nextBoolean(),
-                true,
-                random.nextBoolean(),
-                false,
-                random.nextBoolean(),
-                random.nextBoolean(),
-                true,
-                true,
-                1_000_000L * (1 + random.nextInt(20)),
+                syncNanosMax(random),
                 0,
+                random.nextInt(3) == 0,
                 random.nextInt(4) == 0,
-                true,
                 false,
                 false,
+                FaultMix.storm(random),
+                Workload.draw(random),
                 ExtraLoad.NONE);
     }
 
@@ -128,29 +111,19 @@ record Options(
     static Options forLosses(SplittableRandom random, Losses losses) {
         return new Options(
                 losses.voters(),
-                2 + random.nextInt(2),
-                2 + random.nextInt(4),
-                1_000_000L * (200 + random.nextInt(400)),
-                20 + random.nextInt(100),
-                true,
-                random.nextBoolean(),
-                random.nextInt(4) != 0,
-                random.nextBoolean(),
                 false,
-                random.nextBoolean(),
-                false,
-                random.nextBoolean(),
-                random.nextBoolean(),
-                1_000_000L * (1 + random.nextInt(20)),
+                syncNanosMax(random),
                 0,
                 random.nextInt(4) != 0,
-                random.nextInt(4) == 0,
                 random.nextBoolean(),
                 random.nextBoolean(),
+                false,
+                FaultMix.draw(random, false),
+                Workload.draw(random),
                 new ExtraLoad(false, ExtraLoad.NO_QUOTA, random.nextInt(4) == 0, false, false));
     }
 
-    private static <T> T unlessFlooded(ExtraLoad extraLoad, T usual, T flooded) {
-        return extraLoad.floods() ? flooded : usual;
+    private static long syncNanosMax(SplittableRandom random) {
+        return 1_000_000L * (1 + random.nextInt(20));
     }
 }

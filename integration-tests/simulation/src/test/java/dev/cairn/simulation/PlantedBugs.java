@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 /** The typical mistakes, one at a time. Each one changes the input or the output of the real code. */
 enum PlantedBugs {
     /** A restarted member has lost its vote. */
-    VOTE_NOT_PERSISTED(377, "election safety", () -> new PlantedBug() {
+    VOTE_NOT_PERSISTED("durability", () -> new PlantedBug() {
         @Override
         HardState onRestart(HardState found) {
             return new HardState(found.term(), 0, found.commit());
@@ -31,7 +31,7 @@ enum PlantedBugs {
     }),
 
     /** A restarted member has lost its term and its vote. */
-    HARD_STATE_LOST(1, "cannot follow HardState", () -> new PlantedBug() {
+    HARD_STATE_LOST("durability", () -> new PlantedBug() {
         @Override
         HardState onRestart(HardState found) {
             return new HardState(0, 0, found.commit());
@@ -39,7 +39,7 @@ enum PlantedBugs {
     }),
 
     /** A leader commits an entry of an older term because a majority has it (figure 8 of the paper). */
-    OLD_TERM_COMMITTED_BY_COUNTING(561, "leader completeness", () -> new PlantedBug() {
+    OLD_TERM_COMMITTED_BY_COUNTING("stale read", () -> new PlantedBug() {
         private final TreeMap<Long, TreeMap<Long, Long>> matchOfTerm = new TreeMap<>();
         private final TreeSet<Long> members = new TreeSet<>();
 
@@ -75,7 +75,7 @@ enum PlantedBugs {
     }),
 
     /** A leader answers linearizable reads from its own store, without confirming that it is still the leader. */
-    STALE_READ_INDEX(33, "not linearizable", () -> new PlantedBug() {
+    STALE_READ_INDEX("unconfirmed read", () -> new PlantedBug() {
         @Override
         boolean readsWithoutQuorum() {
             return true;
@@ -83,7 +83,7 @@ enum PlantedBugs {
     }),
 
     /** Appended entries are acknowledged before they are durable. */
-    ACKNOWLEDGED_BEFORE_SYNC(1, "acknowledged entries are missing", () -> new PlantedBug() {
+    ACKNOWLEDGED_BEFORE_SYNC("durability", () -> new PlantedBug() {
         @Override
         boolean disksLie() {
             return true;
@@ -91,7 +91,7 @@ enum PlantedBugs {
     }),
 
     /** When an entry is replaced, the entries after it remain in the log. */
-    LOG_NOT_TRUNCATED(569, "log matching", () -> new PlantedBug() {
+    LOG_NOT_TRUNCATED("log matching", () -> new PlantedBug() {
         @Override
         boolean keepsReplacedEntries() {
             return true;
@@ -99,7 +99,7 @@ enum PlantedBugs {
     }),
 
     /** The applied index is durable, but the last changes are not. */
-    APPLIED_INDEX_AHEAD(18, "state machine safety", () -> new PlantedBug() {
+    APPLIED_INDEX_AHEAD("state machine safety", () -> new PlantedBug() {
         @Override
         MvccStore onStore(MvccStore found, long commit, Supplier<MvccStore> reopen) {
             AppliedState applied = found.appliedState();
@@ -113,7 +113,7 @@ enum PlantedBugs {
     }),
 
     /** A member votes for a candidate whose log is outdated. */
-    OUTDATED_CANDIDATE_ELECTED(9, "leader completeness", () -> new PlantedBug() {
+    OUTDATED_CANDIDATE_ELECTED("leader completeness", () -> new PlantedBug() {
         @Override
         List<Message> onReceive(long to, Message message) {
             boolean asks = message.type() == MessageType.VOTE || message.type() == MessageType.PRE_VOTE;
@@ -127,7 +127,7 @@ enum PlantedBugs {
     }),
 
     /** A member votes twice in one term. */
-    DOUBLE_VOTE(11, "election safety", () -> new PlantedBug() {
+    DOUBLE_VOTE("election safety", () -> new PlantedBug() {
         @Override
         List<Message> onSend(long from, Message message) {
             boolean refuses = message.type() == MessageType.VOTE_RESP && message.reject();
@@ -136,7 +136,7 @@ enum PlantedBugs {
     }),
 
     /** A membership change takes effect before it is committed. */
-    CONFIGURATION_BEFORE_COMMIT(32, "agreement", () -> new PlantedBug() {
+    CONFIGURATION_BEFORE_COMMIT("commitment", () -> new PlantedBug() {
         @Override
         boolean reconfiguresEarly() {
             return true;
@@ -144,7 +144,7 @@ enum PlantedBugs {
     }),
 
     /** A leader that was paused ends leases that its successor has renewed. */
-    LEASE_ENDED_BY_DEPOSED_LEADER(6, "not linearizable", () -> new PlantedBug() {
+    LEASE_ENDED_BY_DEPOSED_LEADER("lease ends early", () -> new PlantedBug() {
         @Override
         boolean endsLeasesUnconfirmed() {
             return true;
@@ -152,13 +152,13 @@ enum PlantedBugs {
     }),
 
     /** An emptied or restored member votes, as in etcd: all directories look alike. */
-    LOST_MEMBER_VOTES(22, "leader completeness", PlantedBugs::withoutDirectoryIds),
+    LOST_MEMBER_VOTES("leader completeness", PlantedBugs::withoutDirectoryIds),
 
     /** A restored member applies the log a second time, as in etcd. */
-    RESTORED_MEMBER_APPLIES(9, "state machine safety", PlantedBugs::withoutDirectoryIds),
+    RESTORED_MEMBER_APPLIES("state machine safety", PlantedBugs::withoutDirectoryIds),
 
     /** A member acts on the messages of a peer before it remembers the peer's directory. */
-    DIRECTORY_IDS_NOT_SYNCED(1, "its disk does not know", () -> new PlantedBug() {
+    DIRECTORY_IDS_NOT_SYNCED("its disk does not know", () -> new PlantedBug() {
         @Override
         boolean trustsIdsUnsynced() {
             return true;
@@ -166,7 +166,7 @@ enum PlantedBugs {
     }),
 
     /** A directory does not keep its ID. */
-    DIRECTORY_ID_NOT_PERSISTED(1, "has lost nothing", () -> new PlantedBug() {
+    DIRECTORY_ID_NOT_PERSISTED("has lost nothing", () -> new PlantedBug() {
         @Override
         boolean losesDirectoryId() {
             return true;
@@ -174,7 +174,7 @@ enum PlantedBugs {
     }),
 
     /** A repair that is told to wait sets the files aside, and joins under the old ID. */
-    REPAIR_WITHOUT_REMOVAL(6, "sets its files aside while it is a member", () -> new PlantedBug() {
+    REPAIR_WITHOUT_REMOVAL("sets its files aside while it is a member", () -> new PlantedBug() {
         @Override
         ReplaceAnswer onAnswer(ReplaceRequest request, ReplaceAnswer answer) {
             MemberIdentity old = request.identity();
@@ -185,7 +185,7 @@ enum PlantedBugs {
     }),
 
     /** A repair leaves the damaged files in place. */
-    REPAIR_KEEPS_FILES(1, "not whole", () -> new PlantedBug() {
+    REPAIR_KEEPS_FILES("not whole", () -> new PlantedBug() {
         @Override
         RepairStorage onRepairFiles(RepairStorage files) {
             return new SimRepair.ForwardingStorage(files) {
@@ -196,7 +196,7 @@ enum PlantedBugs {
     }),
 
     /** A repair forgets its new ID after it has set the files aside, and starts under the old one. */
-    REPAIR_FORGETS_NEW_ID(1, "not whole", () -> new PlantedBug() {
+    REPAIR_FORGETS_NEW_ID("not whole", () -> new PlantedBug() {
         @Override
         RepairStorage onRepairFiles(RepairStorage files) {
             return new SimRepair.ForwardingStorage(files) {
@@ -209,7 +209,7 @@ enum PlantedBugs {
     }),
 
     /** The learner of a repair is never promoted. */
-    REPAIR_NOT_PROMOTED(1, "not whole", () -> new PlantedBug() {
+    REPAIR_NOT_PROMOTED("not whole", () -> new PlantedBug() {
         @Override
         List<Message> onSend(long from, Message message) {
             boolean promotes = message.type() == MessageType.PROP
@@ -220,22 +220,13 @@ enum PlantedBugs {
         }
     });
 
-    private final long knownSeed;
     private final String check;
     private final Supplier<PlantedBug> maker;
 
-    /**
-     * @param knownSeed a seed with which the bug is found
-     * @param check a part of the message of the check that is meant to find the bug
-     */
-    PlantedBugs(long knownSeed, String check, Supplier<PlantedBug> maker) {
-        this.knownSeed = knownSeed;
+    /** @param check a part of the message of the check that is meant to find the bug */
+    PlantedBugs(String check, Supplier<PlantedBug> maker) {
         this.check = check;
         this.maker = maker;
-    }
-
-    long knownSeed() {
-        return knownSeed;
     }
 
     /** Whether the failure comes from the check that is meant to find this bug. */

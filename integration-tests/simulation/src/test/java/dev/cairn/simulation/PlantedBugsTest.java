@@ -14,18 +14,17 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>Method: each planted bug is simulated with increasing seeds, most of them with constant elections, until the check
  * that is meant for it fails. Other failures do not count, and the same seed must succeed without the bug.
  *
- * <p>{@code -Dcairn.bug=<name> -Dcairn.seed=<seed>} repeats a single run. By default the search begins at the seed
- * that is known to fail. A change of the core or the loops may change that seed; then {@code -Dcairn.bugs.all=true}
- * searches from seed 1 to find the new one.
+ * <p>No seed is known in advance, so the test does not depend on the order of events.
+ * {@code -Dcairn.bug=<name> -Dcairn.seed=<seed>} repeats a single run.
  */
 class PlantedBugsTest {
-    private static final int SEEDS_MAX = 5000;
+    private static final int SEEDS_MAX = 500;
 
     @ParameterizedTest
     @EnumSource(PlantedBugs.class)
     void shouldFindTheBugByItsCheck(PlantedBugs planted) {
         assumeTrue(System.getProperty("cairn.bug", planted.name()).equals(planted.name()), "not selected");
-        long first = Seed.isGiven() ? Seed.choose() : Boolean.getBoolean("cairn.bugs.all") ? 1 : planted.knownSeed();
+        long first = Seed.isGiven() ? Seed.choose() : 1;
         long last = Seed.isGiven() ? first : first + SEEDS_MAX;
         String other = "none";
         for (long seed = first; seed <= last; seed++) {
@@ -49,9 +48,7 @@ class PlantedBugsTest {
             new Simulation(seed, bug, scenario).run(1);
             return null;
         } catch (AssertionError | RuntimeException e) {
-            Throwable cause = e.getCause() == null ? e : e.getCause();
-            String line = String.valueOf(cause.getMessage()).lines().findFirst().orElse("");
-            return line.substring(0, Math.min(160, line.length()));
+            return Search.reason(e);
         }
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An operator who adds, promotes and removes members while clients write. */
 final class Reconfigurations {
-    /** At least this many voters remain, so that the removal of a member never depends on that member. */
+    /** With fewer voters, the removal of a member may depend on that member, which ends when it has applied it. */
     private static final int VOTERS_MIN = 3;
 
     private static final int MEMBERS_MAX = 6;
@@ -26,6 +26,7 @@ final class Reconfigurations {
     private final long pause;
     private final List<Member> added = new ArrayList<>();
     private boolean stopped;
+    private boolean risked;
     private int made;
 
     /** @param pause the minimum time between two changes */
@@ -40,6 +41,10 @@ final class Reconfigurations {
         scheduler.after(pause + random.nextLong(pause), "operator", () -> {
             if (!stopped) {
                 act();
+                if (random.nextInt(4) == 0) {
+                    // A second operator, who does not wait for the first.
+                    scheduler.after(random.nextLong(20_000_000), "operator", this::act);
+                }
                 start();
             }
         });
@@ -54,9 +59,14 @@ final class Reconfigurations {
         return made;
     }
 
+    /** Whether a removal may have left too few voters to elect a leader. */
+    boolean hasRiskedQuorum() {
+        return risked;
+    }
+
     private void act() {
         SimMember.Process process = simulation.anyProcess();
-        if (process == null) {
+        if (process == null || stopped) {
             return;
         }
         List<Member> members = process.cluster.view().members();
@@ -65,13 +75,19 @@ final class Reconfigurations {
         if (any == null) {
             return;
         }
-        if (any.learner()) {
+        boolean small = simulation.options().members() < VOTERS_MIN;
+        if (any.learner() && random.nextInt(3) == 0) {
+            // It may have been promoted meanwhile.
+            risked |= small;
+            change(process, ConfChangeType.REMOVE_NODE, any.id(), ByteString.EMPTY);
+        } else if (any.learner()) {
             change(
                     process,
                     ConfChangeType.ADD_NODE,
                     any.id(),
                     MemberFormat.encodeChange(new MemberFormat.Change(any, true)));
-        } else if (voters > VOTERS_MIN && random.nextBoolean()) {
+        } else if (voters > (small ? 1 : VOTERS_MIN) && random.nextInt(3) != 0) {
+            risked |= small;
             change(process, ConfChangeType.REMOVE_NODE, any.id(), ByteString.EMPTY);
         } else if (members.size() < MEMBERS_MAX && simulation.members().size() < MACHINES_MAX) {
             add(process, random.nextBoolean());

@@ -15,7 +15,6 @@ import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.LeaseRenewals;
-import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.Damage;
@@ -42,24 +41,19 @@ import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.member.version.VersionMonitor;
 import dev.cairn.mvcc.DamagedStoreException;
-import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
-import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.RaftStatus;
-import dev.cairn.raft.StorageException;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
-import dev.cairn.raft.message.Snapshot;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.testing.history.Request;
 import dev.cairn.threads.ThreadOwner;
@@ -72,21 +66,17 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -99,6 +89,10 @@ final class SimMember implements SimNetwork.Host {
     private static final long REMOVED_MILLIS = 500;
     private static final long INSTALL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(400);
     private static final long RESTART_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(700);
+
+    /** Most polls of the flushing loop find nothing to do, and they would be a third of all events. */
+    private static final long FLUSH_LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
+
     private static final long DIAL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(600);
 
     /**
@@ -111,13 +105,25 @@ final class SimMember implements SimNetwork.Host {
     record World(
             SimScheduler scheduler,
             SimNetwork network,
+            Options options,
             ClusterInvariants invariants,
+            KeyJournal journal,
+            LeaseLedger leases,
             PlantedBug bug,
             Metrics metrics,
             List<Member> founders,
             @Nullable Losses losses,
             Function<String, SimMember> machineAt,
             BooleanSupplier calm) {}
+
+    /** The loops of a process, each of which has its own thread in the server. */
+    enum Loop {
+        RAFT,
+        LOG,
+        APPLY,
+        FLUSH,
+        HOUSEKEEPING
+    }
 
     private final World world;
     private final SimScheduler scheduler;
@@ -128,6 +134,7 @@ final class SimMember implements SimNetwork.Host {
     private final LongSupplier syncNanos;
     private final SplittableRandom diskRandom;
     private final VirtualClock clock;
+    private final WallClock wallClock;
     private final ServerConfig config;
     private MemberIdentity identity;
 
@@ -170,12 +177,13 @@ final class SimMember implements SimNetwork.Host {
         this.first = first;
         this.config = config;
         this.clock = clock;
+        wallClock = new WallClock(scheduler::now);
         this.diskRandom = diskRandom;
         this.syncNanos = () -> offline ? 0 : syncNanos.getAsLong();
         identity = new MemberIdentity(clusterId, first.id());
         founds = world.founders().contains(first);
         disk = new PowerCutDisk(scheduler::now, diskRandom, this.syncNanos);
-        storage = new SimStorage(disk);
+        storage = new SimStorage(disk, diskRandom);
         network.join(first.id(), this);
     }
 
@@ -211,6 +219,10 @@ final class SimMember implements SimNetwork.Host {
 
     VirtualClock clock() {
         return clock;
+    }
+
+    WallClock wallClock() {
+        return wallClock;
     }
 
     PowerCutDisk disk() {
@@ -268,6 +280,7 @@ final class SimMember implements SimNetwork.Host {
                 disk.restart();
             }
             everRan = true;
+            wallClock.boot();
             boolean spared = world.losses() != null && world.calm().getAsBoolean();
             if (lives > 0 && !spared && scheduler.random().nextInt(6) == 0) {
                 // Another power failure occurs while the member recovers.
@@ -426,8 +439,10 @@ final class SimMember implements SimNetwork.Host {
 
     private void replaceDisk(boolean withFirstId) {
         crashFor(0);
+        invariants.forgets(id());
+        invariants.forgets(first.id());
         disk = new PowerCutDisk(scheduler::now, diskRandom, syncNanos);
-        storage = new SimStorage(disk);
+        storage = new SimStorage(disk, diskRandom);
         remembered = "";
         forgot = true;
         founds = withFirstId;
@@ -457,7 +472,6 @@ final class SimMember implements SimNetwork.Host {
     /** Pauses the process, as SIGSTOP does; its clock continues. */
     void pause(long nanos) {
         if (process != null) {
-            scheduler.note("pause " + this + " for " + nanos / 1_000_000 + " ms");
             process.pause(scheduler.now() + nanos);
         }
     }
@@ -474,8 +488,12 @@ final class SimMember implements SimNetwork.Host {
     }
 
     @Override
-    public boolean receive(Message message) {
-        return process != null && process.inbox.deliver(message);
+    public boolean receive(Message message, long sentAt) {
+        if (process == null) {
+            return false;
+        }
+        process.checks.receives(message, sentAt);
+        return process.inbox.deliver(message);
     }
 
     @Override
@@ -538,6 +556,8 @@ final class SimMember implements SimNetwork.Host {
         final WatchHub watches;
         final RaftInbox inbox;
         final ApplyLoop apply;
+        final MemberChecks checks;
+        final OpenRequests requests;
 
         private final MemberCore core;
         private final @Nullable DirectoryGuard guard;
@@ -549,18 +569,10 @@ final class SimMember implements SimNetwork.Host {
         private final SimSlot applySlot = slot("apply");
         private final SimSlot flushSlot = slot("flush");
         private final SimSlot houseSlot = slot("house");
-        /** The terms of the durable log entries, by index. */
-        private final TreeMap<Long, Long> terms = new TreeMap<>();
 
-        private Set<Long> leasesSeen = Set.of();
         /** The expiration times of the leases when the member last checked them. Only for a planted bug. */
         private final Map<Long, Long> leaseEnds = new HashMap<>();
 
-        private long digest;
-        private int exchangesSeen = disk.exchanges();
-        private long ledTerm;
-        private long termSeen;
-        private long commitSeen;
         private long pausedUntil;
         private long writingSince;
 
@@ -584,14 +596,19 @@ final class SimMember implements SimNetwork.Host {
             watches = core.stateMachine().watches();
             inbox = core.replication().inbox();
             apply = core.stateMachine().apply();
-            store.setListener(this::changed);
-            commitSeen = apply.appliedIndex();
-            digest = invariants.digestAt(commitSeen);
-            record(boot.raftStorage());
+            requests = new OpenRequests(SimMember.this, scheduler, world.options());
+            checks = new MemberChecks(world, SimMember.this, core, boot);
+            if (world.options().checkpoints()) {
+                SmallLimits.checkpointEachSecond(lessor);
+            }
+            if (chance.nextInt(4) != 0) {
+                SmallLimits.lower(watches, chance);
+            }
             guard = world.losses() == null ? null : guard(boot);
-            raftSlot.start(List.of(observed(core.raftLoop())));
+            raftSlot.start(List.of(core.raftLoop(), this::observe));
             logSlot.start(List.of(this::log));
             applySlot.start(List.of(apply));
+            flushSlot.oversleep(FLUSH_LATE_NANOS);
             flushSlot.start(List.of(core.flushing()));
             List<Duty> duties = new ArrayList<>(core.duties());
             duties.add(core.stallHandOver(this::logBusyNanos));
@@ -646,8 +663,12 @@ final class SimMember implements SimNetwork.Host {
         /** Stands for the requests that open streams, and for the probes. */
         private void dial() {
             scheduler.at(awakeAt() + scheduler.random().nextLong(DIAL_NANOS_MAX), "dial", () -> {
-                for (Member member : cluster.view().members()) {
-                    SimMember other = world.machineAt().apply(member.peerUrls().get(0));
+                List<String> urls = cluster.view().members().stream()
+                        .map(member -> member.peerUrls().get(0))
+                        .toList();
+                // A member that joins learns from these peers that it was removed.
+                for (String url : urls.isEmpty() ? configuredPeers() : urls) {
+                    SimMember other = world.machineAt().apply(url);
                     Process peer = other.process;
                     boolean answers = peer != null && peer != this && peer.isAwake();
                     if (answers && isAlive() && isAwake() && network.connects(address(), other.address())) {
@@ -723,7 +744,7 @@ final class SimMember implements SimNetwork.Host {
 
         @Override
         public long wallClockMillis() {
-            return scheduler.now() / 1_000_000;
+            return wallClock.millis();
         }
 
         @Override
@@ -786,14 +807,12 @@ final class SimMember implements SimNetwork.Host {
         public Consumer<Message> onDurable(Consumer<Message> raft) {
             return append -> scheduler.at(disk.freeAt(), "durable", () -> {
                 if (isAlive()) {
-                    Snapshot snapshot = append.snapshot();
-                    if (snapshot != null) {
-                        terms.put(
-                                snapshot.metadata().index(), snapshot.metadata().term());
+                    if (append.snapshot() != null) {
                         // Installing a store takes time, during which the log continues.
                         applySlot.busyUntil(scheduler.now() + scheduler.random().nextLong(INSTALL_NANOS_MAX));
                     }
-                    record(append.entries());
+                    checks.durable(append);
+                    reconfigureEarly(append.entries());
                     raft.accept(append);
                 }
             });
@@ -802,22 +821,8 @@ final class SimMember implements SimNetwork.Host {
         @Override
         public ApplyLoop.EntryListener onApplied(ApplyLoop.EntryListener listener) {
             return (index, term) -> {
-                if (disk.exchanges() == exchangesSeen) {
-                    digest = digest * 31
-                            + lessor.size() * 7L
-                            + core.accessControl().revision();
-                    for (QuotaUsage usage : store.quotas().list()) {
-                        digest = digest * 31 + usage.toByteString().hashCode();
-                    }
-                } else {
-                    exchangesSeen = disk.exchanges();
-                    digest = invariants.digestAt(index);
-                    scheduler.note(SimMember.this + " has the store of entry " + index);
-                }
                 listener.applied(index, term);
-                observeLeases();
-                invariants.commits(id(), status.term(), index, term);
-                invariants.applies(id(), index, digest);
+                checks.applied(index, term);
                 if (guard != null) {
                     invariants.sees(cluster.view());
                     checkLearners();
@@ -850,6 +855,7 @@ final class SimMember implements SimNetwork.Host {
             @Override
             public void send(List<Message> messages) {
                 messages.forEach(Process.this::checkRemembered);
+                messages.forEach(checks::sends);
                 List<Message> others = new ArrayList<>(messages);
                 others.removeIf(message -> {
                     boolean snapshot = message.type() == MessageType.SNAP;
@@ -895,19 +901,6 @@ final class SimMember implements SimNetwork.Host {
             }
         }
 
-        /** The entries that a member finds in its log must be those that it, or a leader, has written. */
-        private void record(MemoryRaftStorage found) {
-            try {
-                long before = found.firstIndex() - 1;
-                terms.put(before, found.term(before));
-                List<Entry> entries = found.entries(before + 1, found.lastIndex() + 1, Long.MAX_VALUE);
-                invariants.appends(id(), found.term(before), entries);
-                entries.forEach(entry -> terms.put(entry.index(), entry.term()));
-            } catch (StorageException e) {
-                throw new AssertionError("cannot read the start of the log", e);
-            }
-        }
-
         private boolean receiveSnapshot(Message message, byte[] database) {
             try {
                 SnapshotSink sink = incoming.receive(message);
@@ -932,26 +925,18 @@ final class SimMember implements SimNetwork.Host {
             return core.raft().status();
         }
 
-        /** A digest of all changes of the store. */
-        long digest() {
-            return digest;
-        }
-
         void transferLeadership(long to) {
             control.transferLeadership(to, Conversions.unheard());
         }
 
-        /** Decides when linearizable reads may be answered. */
-        ReadGate gate() {
-            return bug.readsWithoutQuorum()
-                    ? completion -> {
-                        if (status.leader() == id()) {
-                            completion.complete(apply.appliedIndex());
-                        } else {
-                            reads.await(completion);
-                        }
-                    }
-                    : reads;
+        /** Completes when a linearizable read may be answered. */
+        void read(Completion<Long> completion) {
+            Completion<Long> checked = requests.open("a read", 1, checks.read(completion));
+            if (bug.readsWithoutQuorum() && status.leader() == id()) {
+                checked.complete(apply.appliedIndex());
+            } else {
+                reads.await(checked);
+            }
         }
 
         /** Proposes on behalf of a user, like the services do. */
@@ -967,7 +952,7 @@ final class SimMember implements SimNetwork.Host {
                         .setUsername(user)
                         .setAuthRevision(core.accessControl().revision());
             }
-            proposals.propose(request, completion.after(result -> {
+            proposals.propose(request, requests.open("a write", 1, completion.after(result -> {
                 if (!permitted && checksUsers()) {
                     throw new AssertionError("access: a stranger's entry was applied while users were checked");
                 }
@@ -978,7 +963,7 @@ final class SimMember implements SimNetwork.Host {
                 } else {
                     completion.complete(result);
                 }
-            }));
+            })));
         }
 
         /** Whether authentication is enabled as of the last applied entry. */
@@ -993,9 +978,16 @@ final class SimMember implements SimNetwork.Host {
                     .toList();
         }
 
-        /** Prevents the member from applying entries for a while. */
-        void stallApply(long nanos) {
-            applySlot.busyUntil(scheduler.now() + nanos);
+        /** Keeps one loop from running for a while. */
+        void stall(Loop loop, long nanos) {
+            SimSlot slot = switch (loop) {
+                case RAFT -> raftSlot;
+                case LOG -> logSlot;
+                case APPLY -> applySlot;
+                case FLUSH -> flushSlot;
+                case HOUSEKEEPING -> houseSlot;
+            };
+            slot.busyUntil(scheduler.now() + nanos);
         }
 
         /** Runs a task soon, like a separate thread would. */
@@ -1023,7 +1015,7 @@ final class SimMember implements SimNetwork.Host {
         }
 
         private void pause(long until) {
-            pausedUntil = until;
+            pausedUntil = Math.max(pausedUntil, until);
             for (SimSlot each : List.of(raftSlot, logSlot, applySlot, flushSlot, houseSlot)) {
                 each.busyUntil(until);
             }
@@ -1040,16 +1032,7 @@ final class SimMember implements SimNetwork.Host {
             return disk.freeAt() > scheduler.now() ? now - writingSince : 0;
         }
 
-        private void record(List<Entry> entries) {
-            if (entries.isEmpty()) {
-                return;
-            }
-            long first = entries.get(0).index();
-            terms.tailMap(first).clear();
-            invariants.appends(id(), terms.getOrDefault(first - 1, 0L), entries);
-            for (Entry entry : entries) {
-                terms.put(entry.index(), entry.term());
-            }
+        private void reconfigureEarly(List<Entry> entries) {
             if (bug.reconfiguresEarly()) {
                 for (Entry entry : entries) {
                     if (entry.type() == EntryType.CONF_CHANGE) {
@@ -1064,53 +1047,11 @@ final class SimMember implements SimNetwork.Host {
             }
         }
 
-        private void changed(long revision, List<Event> events) {
-            digest = digest * 31 + revision * 7 + events.hashCode();
-            watches.onEvents(revision, events);
-        }
-
-        private Duty observed(Duty loop) {
-            return new Duty() {
-                @Override
-                public int doWork(long nowNanos) throws Exception {
-                    int work = loop.doWork(nowNanos);
-                    observe();
-                    return work;
-                }
-
-                @Override
-                public long nextDeadlineNanos() {
-                    return loop.nextDeadlineNanos();
-                }
-            };
-        }
-
-        /** Installing a store removes and restores leases; a lease has ended only if it is missing afterwards. */
-        private void observeLeases() {
-            if (lessor.size() < leasesSeen.size()) {
-                Set<Long> now = Arrays.stream(lessor.leases()).boxed().collect(Collectors.toSet());
-                leasesSeen.stream().filter(lease -> !now.contains(lease)).forEach(invariants::ends);
-            }
-            if (lessor.size() != leasesSeen.size()) {
-                leasesSeen = Arrays.stream(lessor.leases()).boxed().collect(Collectors.toSet());
-            }
-        }
-
-        private void observe() {
-            core.raft().checkInvariants();
-            long term = status.term();
-            long commit = status.committedIndex();
-            if (term < termSeen || commit < commitSeen) {
-                throw new AssertionError(SimMember.this + " goes back from term " + termSeen + " to " + term
-                        + " or from commit " + commitSeen + " to " + commit);
-            }
-            termSeen = term;
-            commitSeen = commit;
-            if (status.leader() == id() && term != ledTerm) {
-                ledTerm = term;
-                scheduler.note(SimMember.this + " leads term " + term);
-                invariants.leads(id(), term);
-            }
+        /** Runs after each round of the Raft loop. */
+        private int observe(long now) {
+            checks.afterRound();
+            requests.afterRound();
+            return 0;
         }
 
         /** Ends leases like a leader that relies on its clock and its memory alone. */

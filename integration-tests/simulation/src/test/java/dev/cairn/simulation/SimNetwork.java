@@ -5,7 +5,6 @@ import dev.cairn.peers.MessageFormat;
 import dev.cairn.peers.SnapshotSource;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
-import dev.cairn.virtual.Partitions;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The network between members. Each message is encoded in the format of the peer protocol and delivered separately.
- * Messages are lost, duplicated, reordered and delayed according to {@link Faults}, and lost on links that are cut.
+ * Messages are lost, duplicated, reordered and delayed according to {@link Faults}, and pass the {@link Links}.
  */
 final class SimNetwork {
     /** The fault rates of the network. Immutable. */
@@ -44,7 +43,7 @@ final class SimNetwork {
         boolean admits(Message message, @Nullable String introduction);
 
         /** @return false if the member is not running */
-        boolean receive(Message message);
+        boolean receive(Message message, long sentAt);
 
         /** The last message to this member was lost. */
         void unreachable(long member);
@@ -68,14 +67,18 @@ final class SimNetwork {
 
     private final SimScheduler scheduler;
     private final TreeMap<Long, Host> hosts = new TreeMap<>();
-    private final Partitions partitions = new Partitions();
+    private final Links links;
+    private final boolean ordered;
     private final PlantedBug bug;
     private Faults faults = Faults.NONE;
     private Consumer<Message> listener = message -> {};
     private long lost;
     private int snapshots;
 
-    SimNetwork(SimScheduler scheduler, PlantedBug bug) {
+    /** @param ordered whether each link keeps the order of Raft's messages */
+    SimNetwork(SimScheduler scheduler, boolean ordered, PlantedBug bug) {
+        this.links = new Links(scheduler);
+        this.ordered = ordered;
         this.scheduler = scheduler;
         this.bug = bug;
     }
@@ -89,12 +92,25 @@ final class SimNetwork {
     }
 
     /** Cuts the link in this direction. */
-    void cut(long from, long to) {
-        partitions.cut(address(from), address(to));
+    void cut(long from, long to, long nanos) {
+        links.cut(address(from), address(to), nanos);
+    }
+
+    /** The link keeps the messages in this direction, and delivers them after this time. */
+    void hold(long from, long to, long nanos) {
+        links.hold(address(from), address(to), nanos);
+    }
+
+    /** A connection from one member to another is refused, whether or not the link works. */
+    void refuse(long from, long to) {
+        Host host = hosts.get(from);
+        if (host != null) {
+            later(() -> host.gone(to));
+        }
     }
 
     void healAll() {
-        partitions.healAll();
+        links.healAll();
     }
 
     /**
@@ -114,12 +130,12 @@ final class SimNetwork {
     }
 
     boolean isCut(long from, long to) {
-        return partitions.isCut(address(from), address(to));
+        return links.isCut(address(from), address(to));
     }
 
     /** Whether the link works in both directions. */
     boolean connects(long one, long other) {
-        return partitions.connects(address(one), address(other));
+        return !isCut(one, other) && !isCut(other, one);
     }
 
     private long address(long member) {
@@ -145,7 +161,7 @@ final class SimNetwork {
     /** Transmits a request or a response that is no message of Raft, unless it is lost. */
     void call(long from, long to, Runnable arrival) {
         if (!chance(faults.lossPerMille())) {
-            scheduler.after(delay(), "call", () -> {
+            links.send(address(from), address(to), delay(), false, () -> {
                 if (!isCut(from, to)) {
                     arrival.run();
                 }
@@ -167,7 +183,8 @@ final class SimNetwork {
         }
         long to = message.to();
         boolean loses = chance(20 * faults.lossPerMille());
-        scheduler.after(LATENCY_MIN + scheduler.random().nextLong(TRANSFER_RANGE), "snapshot", () -> {
+        long nanos = LATENCY_MIN + scheduler.random().nextLong(TRANSFER_RANGE);
+        links.send(address(from), address(to), nanos, false, () -> {
             Host sender = hosts.get(from);
             Host receiver = hosts.get(to);
             boolean delivered = !loses
@@ -218,8 +235,10 @@ final class SimNetwork {
         // twice.
         boolean mayRepeat = message.type() != MessageType.PROP;
         int copies = mayRepeat && chance(faults.repeatPerMille()) ? 2 : 1;
+        long sentAt = scheduler.now();
         for (int i = 0; i < copies; i++) {
-            scheduler.after(delay(), "deliver", () -> deliver(from, to, bytes, introduction));
+            links.send(
+                    address(from), address(to), delay(), ordered, () -> deliver(from, to, bytes, introduction, sentAt));
         }
     }
 
@@ -233,7 +252,7 @@ final class SimNetwork {
         return host == null ? null : host.introduction();
     }
 
-    private void deliver(long from, long to, byte[] bytes, @Nullable String introduction) {
+    private void deliver(long from, long to, byte[] bytes, @Nullable String introduction, long sentAt) {
         Message message = decode(bytes);
         Host host = hosts.get(to);
         if (isCut(from, to) || host == null || !host.admits(message, introduction)) {
@@ -241,7 +260,7 @@ final class SimNetwork {
             return;
         }
         for (Message changed : bug.onReceive(to, message)) {
-            if (!host.receive(changed)) {
+            if (!host.receive(changed, sentAt)) {
                 lose(from, changed);
             }
         }

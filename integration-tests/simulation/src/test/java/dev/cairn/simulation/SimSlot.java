@@ -23,6 +23,7 @@ final class SimSlot {
     private boolean woken;
     private boolean started;
     private long busyUntil;
+    private long lateNanosMax;
     private long deadlineAt = Long.MAX_VALUE;
 
     /**
@@ -46,6 +47,11 @@ final class SimSlot {
         duties = newDuties;
         started = true;
         wake();
+    }
+
+    /** Misses each deadline by up to this time. */
+    void oversleep(long nanosMax) {
+        lateNanosMax = nanosMax;
     }
 
     /** Does not run before this time: the loop waits for an operation, or the process is paused. */
@@ -103,7 +109,7 @@ final class SimSlot {
         if (at >= deadlineAt && deadlineAt > scheduler.now()) {
             return;
         }
-        long due = at;
+        long due = at + (lateNanosMax == 0 ? 0 : scheduler.random().nextLong(lateNanosMax));
         deadlineAt = due;
         scheduler.at(due, name, () -> {
             if (deadlineAt == due) {

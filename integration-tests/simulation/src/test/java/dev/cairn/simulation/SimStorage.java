@@ -40,6 +40,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -49,21 +50,27 @@ import java.util.stream.Stream;
  * with its file.
  */
 final class SimStorage {
-    /** Small, so that new segments are started often. */
-    private static final long SEGMENT_BYTES = 64 << 10;
-
     /** Within the metadata at the start of a segment, where damage cannot be taken for a torn write. */
     private static final int DAMAGED_OFFSET = 40;
 
     private final PowerCutDisk disk;
+
+    // Small, so that reads and crashes meet a new segment and a compaction that is under way.
+    private final long segmentBytes;
+    private final int compactionBatch;
+    private final long compactionPauseNanos;
+
     private final Recovery.Paths paths;
     private final List<MemoryBackend.Disk> contents = new ArrayList<>();
 
     /** The stores with a lower number are damaged. */
     private int soundFrom;
 
-    SimStorage(PowerCutDisk disk) {
+    SimStorage(PowerCutDisk disk, SplittableRandom random) {
         this.disk = disk;
+        segmentBytes = Weights.oneOf(random, 4 << 10, 4 << 10, 64 << 10);
+        compactionBatch = (int) Weights.oneOf(random, 2, 10, 100);
+        compactionPauseNanos = Weights.oneOf(random, 1_000_000, 100_000_000);
         paths = new Recovery.Paths(root().resolve("wal"), root().resolve("snap"), root().resolve("lmdb"));
     }
 
@@ -128,7 +135,7 @@ final class SimStorage {
     RecoveredState open(ServerConfig config, MemberIdentity identity, List<Member> founders, PlantedBug bug)
             throws IOException, StartException {
         // No helper for segments, since it would be another thread; the log works without one.
-        WalOptions log = WalOptions.of(task -> {}, WalListener.NONE).withSegmentBytes(SEGMENT_BYTES);
+        WalOptions log = WalOptions.of(task -> {}, WalListener.NONE).withSegmentBytes(segmentBytes);
         Recovery recovery = new Recovery(config, paths, store(paths.lmdb()), this::store, log, SnapListener.NONE);
         if (hasLog()) {
             return plant(bug, recovery.restart());
@@ -153,7 +160,7 @@ final class SimStorage {
     private StoreOptions store(Path directory) {
         return StoreOptions.of(
                         tables -> SimBackend.on(contents(directory), disk).open(tables))
-                .withCompaction(100, 1_000_000)
+                .withCompaction(compactionBatch, compactionPauseNanos)
                 .withIndexBytesMax(20_000);
     }
 

@@ -1,26 +1,22 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.accounting.UsageReport;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.mvcc.KvException;
-import dev.cairn.proto.cairnpb.PrefixUsage;
-import dev.cairn.proto.cairnpb.QuotaUsage;
-import dev.cairn.proto.cairnpb.UsageRequest;
-import dev.cairn.raft.RaftRole;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.testing.history.HistoryCheck;
 import dev.cairn.testing.history.Operation;
+import dev.cairn.testing.history.Request;
 import dev.cairn.virtual.VirtualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,13 +28,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Simulation {
     private static final long SECOND = 1_000_000_000L;
-    private static final long FAULTS_NANOS = 15 * SECOND;
-    private static final int ROUNDS = 3;
-    private static final long LATER_FAULTS_NANOS = 3 * SECOND;
+    private static final long FAULTS_NANOS = 20 * SECOND;
+    private static final int ROUNDS = 2;
+    private static final long LATER_FAULTS_NANOS = 5 * SECOND;
     private static final int ELECTIONS_SECONDS_MAX = 60;
-    private static final long HEAL_NANOS = 6 * SECOND;
+    private static final long HEAL_NANOS = 2 * SECOND;
     private static final int ANSWER_SECONDS_MAX = 10;
-    private static final long LEASES_NANOS = 20 * SECOND;
+    private static final int REST_SECONDS_MAX = 30;
 
     /** Includes the pauses between the repairs of one member. */
     private static final int REPAIRS_SECONDS_MAX = 300;
@@ -60,7 +56,10 @@ final class Simulation {
     private final TreeMap<Long, Long> stoppedDisks = new TreeMap<>();
     private final List<SimClient> clients = new ArrayList<>();
     private final List<Operation> history = new ArrayList<>();
-    private final List<HistoryCheck.LateRead> lateReads = new ArrayList<>();
+    private final KeyJournal journal = new KeyJournal();
+    private final LeaseLedger leases;
+    private final List<LeaseHolder> holders = new ArrayList<>();
+    private final List<ChangingWatchers> streams = new ArrayList<>();
     private final List<SimWatcher> watchers = new ArrayList<>();
     private Faults faults;
     private final Reconfigurations operator;
@@ -69,13 +68,17 @@ final class Simulation {
     private final long clusterId;
     private final Administrator administrator;
     private int compactions;
+
+    /** When the last pause or stall ends. */
+    private long disturbedUntil;
+
     /** No more requests are sent. */
     private boolean quiet;
 
     /** No faults occur. */
     private boolean calm;
 
-    /** Too many members are damaged for the cluster to go on. */
+    /** Too many members are damaged or removed for the cluster to go on. */
     private boolean quorumLost;
 
     /** The kind of a run. */
@@ -84,12 +87,16 @@ final class Simulation {
         /** Elections occur all the time. */
         STORM,
         /** Members lose their data, and repair themselves. */
-        LOSSES
+        LOSSES;
+
+        /** A scenario without losses; every fourth one has constant elections. */
+        static Scenario of(long seed) {
+            return seed % 4 == 0 ? STORM : ANY;
+        }
     }
 
-    /** A cluster without losses; every third one has constant elections. */
     Simulation(long seed) {
-        this(seed, PlantedBug.NONE, seed % 3 == 0 ? Scenario.STORM : Scenario.ANY);
+        this(seed, PlantedBug.NONE, Scenario.of(seed));
     }
 
     Simulation(long seed, PlantedBug bug, Scenario scenario) {
@@ -102,7 +109,8 @@ final class Simulation {
         } else {
             options = scenario == Scenario.STORM ? Options.storm(random) : Options.draw(random, ExtraLoad.draw(seed));
         }
-        network = new SimNetwork(scheduler, bug);
+        network = new SimNetwork(scheduler, options.faults().ordered(), bug);
+        leases = new LeaseLedger(scheduler, options, invariants, journal);
         List<Member> founders = new ArrayList<>();
         for (int i = 1; i <= options.members(); i++) {
             founders.add(member("m" + i, false));
@@ -110,18 +118,35 @@ final class Simulation {
         founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
         clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
         world = new SimMember.World(
-                scheduler, network, invariants, bug, metrics, founders, losses, this::machineAt, () -> calm);
+                scheduler,
+                network,
+                options,
+                invariants,
+                journal,
+                leases,
+                bug,
+                metrics,
+                founders,
+                losses,
+                this::machineAt,
+                () -> calm);
         diskFaults = losses == null ? null : new DiskFaults(this, scheduler, losses);
         founders.forEach(this::newMember);
-        for (int i = 0; i < options.clients(); i++) {
-            clients.add(new SimClient(i, this, scheduler, history, lateReads));
+        Workload workload = options.workload();
+        for (int i = 0; i < workload.clients(); i++) {
+            clients.add(new SimClient(i, this, world, history));
         }
-        watchers.add(new SimWatcher(this, scheduler, SimClient.ALL_KEYS, SimClient.ALL_KEYS_END));
+        for (int i = 0; i < workload.holders(); i++) {
+            holders.add(new LeaseHolder(this, world, new SimClient(clients.size() + i, this, world, history)));
+        }
+        for (int i = 0; i < workload.streams(); i++) {
+            streams.add(new ChangingWatchers(this, world));
+        }
         watchers.add(new SimWatcher(this, scheduler, SimClient.ALL_KEYS, SimClient.ALL_KEYS_END));
         watchers.add(new SimWatcher(this, scheduler, SimClient.ALL_KEYS + 1, null));
         faults = new Faults(this, scheduler, network);
         administrator = new Administrator(this, scheduler);
-        operator = new Reconfigurations(this, scheduler, options.eager() ? SECOND / 4 : 3 * SECOND / 2);
+        operator = new Reconfigurations(this, scheduler, options.faults().eager() ? SECOND / 4 : 3 * SECOND / 2);
     }
 
     private static Member member(String name, boolean learner) {
@@ -153,7 +178,8 @@ final class Simulation {
                 .orElseThrow();
     }
 
-    private @Nullable SimMember machineOf(long member) {
+    @Nullable
+    SimMember machineOf(long member) {
         return members.values().stream()
                 .filter(machine -> machine.id() == member)
                 .findFirst()
@@ -176,10 +202,20 @@ final class Simulation {
         return options;
     }
 
+    /** The last events and the state of the members, for the explanation of a failure. */
+    String trace() {
+        StringBuilder text = new StringBuilder(scheduler.trace());
+        for (SimMember member : members.values()) {
+            SimMember.Process process = member.process();
+            text.append('\n').append(member).append(": ").append(process == null ? "down" : process.raftStatus());
+        }
+        return text.toString();
+    }
+
     /** Adds to a failure of this run what has happened, and how to repeat it. */
     AssertionError explain(Throwable failure, Class<?> test) {
         return new AssertionError(
-                this + " failed: " + failure.getMessage() + "\nthe end of what happened:\n" + scheduler.trace()
+                this + " failed: " + failure.getMessage() + "\nthe end of what happened:\n" + trace()
                         + "\nrun again: ./mvnw test -pl integration-tests/simulation -am"
                         + " -Dsurefire.failIfNoSpecifiedTests=false -Dtest=" + test.getSimpleName() + " -Dcairn.seed="
                         + seed,
@@ -197,6 +233,11 @@ final class Simulation {
     /** Slows down each sync of a disk, or stops doing so. */
     void slowDisk(SimMember member, boolean slow) {
         slowDisks.put(member.address(), slow);
+    }
+
+    /** A fault that {@link #heal} cannot end lasts this long. */
+    void disturbedFor(long nanos) {
+        disturbedUntil = Math.max(disturbedUntil, now() + nanos);
     }
 
     /** Stops a disk until this time. */
@@ -229,20 +270,6 @@ final class Simulation {
         return leaders.isEmpty() ? null : leaders.get(random.nextInt(leaders.size()));
     }
 
-    /** Whether any member applied the end of the lease more than this long ago. */
-    boolean hasEnded(long lease, long nanos) {
-        return invariants.endedAt(lease) < scheduler.now() - nanos;
-    }
-
-    /** Whether there is no leader of a later term. */
-    boolean isNewestLeader(SimMember.Process leader) {
-        return members.values().stream()
-                .map(SimMember::process)
-                .filter(Objects::nonNull)
-                .noneMatch(other -> other.raftStatus().softState().role() == RaftRole.LEADER
-                        && other.status.term() > leader.status.term());
-    }
-
     /**
      * The statistics of a run.
      *
@@ -250,6 +277,8 @@ final class Simulation {
      * @param changes the number of acknowledged membership changes
      * @param snapshots the number of stores that members received
      * @param compactions the number of acknowledged compactions
+     * @param renewals the number of acknowledged renewals
+     * @param locks how often the lock was taken
      * @param told the number of responses that watchers received
      * @param usersChecked how often authentication was enabled
      * @param refusals the number of rejected requests of the user without permissions
@@ -268,6 +297,8 @@ final class Simulation {
             int changes,
             int snapshots,
             int compactions,
+            int renewals,
+            int locks,
             int told,
             int usersChecked,
             int refusals,
@@ -290,7 +321,12 @@ final class Simulation {
             addReplica();
         }
         clients.forEach(SimClient::start);
+        holders.forEach(LeaseHolder::start);
         watchers.forEach(SimWatcher::start);
+        streams.forEach(ChangingWatchers::start);
+        if (options.workload().readMillisMax() > 0) {
+            readEverywhere();
+        }
         startFaults();
         administrator.start(options.extraLoad());
         if (options.reconfigures()) {
@@ -341,13 +377,9 @@ final class Simulation {
     private void resume() {
         scheduler.note("resume");
         quiet = false;
-        clients.forEach(SimClient::start);
         watchers.forEach(watcher -> watcher.steady(false));
         faults = new Faults(this, scheduler, network);
         startFaults();
-        if (options.compacts()) {
-            compact();
-        }
     }
 
     /** Whether all writes have stopped. */
@@ -358,15 +390,16 @@ final class Simulation {
     /** Ends all faults and then all requests, and checks that everything that was begun comes to its end. */
     private void comeToRest() {
         heal();
+        scheduler.runUntil(disturbedUntil);
         if (diskFaults != null && !awaitWhole(diskFaults)) {
             quorumLost = true;
-            clients.forEach(SimClient::stop);
-            scheduler.runUntil(scheduler.now() + HEAL_NANOS);
+            quiet = true;
             checkHistory();
             return;
         }
         // Without pre-vote, candidates that cannot win disrupt the elections of those that can, for some time.
         for (int i = 0; i < ELECTIONS_SECONDS_MAX && anyLeader() == null; i++) {
+            settleMembership();
             scheduler.runUntil(scheduler.now() + SECOND);
         }
         scheduler.runUntil(scheduler.now() + HEAL_NANOS);
@@ -375,13 +408,79 @@ final class Simulation {
         for (int i = 0; i < ANSWER_SECONDS_MAX && answered() == 0; i++) {
             scheduler.runUntil(scheduler.now() + SECOND);
         }
-        clients.forEach(SimClient::stop);
         quiet = true;
-        // All leases expire, and every request is answered or times out.
-        scheduler.runUntil(scheduler.now() + LEASES_NANOS);
-        clients.forEach(SimClient::checkAnswered);
-        checkAgreement();
+        // All leases expire, and every request is answered or times out. Rest must last, since messages may be on their
+        // way.
+        long since = now();
+        for (int steps = 0, rested = 0; rested < 2; steps++) {
+            scheduler.runUntil(now() + SECOND / 2);
+            settleMembership();
+            String unrest = unrest();
+            rested = unrest == null ? rested + 1 : 0;
+            if (operator.hasRiskedQuorum() && anyLeader() == null) {
+                quorumLost = true;
+                checkHistory();
+                return;
+            }
+            if (unrest != null && steps >= 2 * REST_SECONDS_MAX) {
+                throw new AssertionError(unrest);
+            }
+            leases.checkEnded(since);
+        }
+        readAll();
         checkHistory();
+    }
+
+    /** What has not come to its end yet; null if all has. */
+    private @Nullable String unrest() {
+        for (SimMember member : members.values()) {
+            SimMember.Process process = member.process();
+            String open = process == null ? null : process.requests.anyOpen();
+            if (open != null) {
+                return "liveness: " + member + " has not answered " + open;
+            }
+        }
+        String disagreement = Agreement.violation(this);
+        if (disagreement != null) {
+            return disagreement;
+        }
+        if (answered() == 0) {
+            return "liveness: no request was completed";
+        }
+        return Stream.concat(
+                        watchers.stream().map(watcher -> watcher.missing(journal)),
+                        streams.stream().map(ChangingWatchers::missing))
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The last operations of a history: each member answers a linearizable read of all keys. */
+    private void readAll() {
+        Request.Range all = new Request.Range(SimClient.ALL_KEYS, SimClient.ALL_KEYS_END);
+        List<SimMember.Process> left = new ArrayList<>(Agreement.followers(this));
+        // An election may be under way, so a read may fail at first.
+        for (int steps = 0; !left.isEmpty(); steps++) {
+            if (steps == 10 * ANSWER_SECONDS_MAX) {
+                throw new AssertionError("liveness: " + left.size() + " members do not answer reads");
+            }
+            for (SimMember.Process process : List.copyOf(left)) {
+                clients.get(0).read(process, all, result -> left.removeIf(each -> each == process && result != null));
+            }
+            scheduler.runUntil(now() + SECOND / 10);
+        }
+    }
+
+    /** Reads at every member, without waiting for answers. So reads follow all writes and all faults closely. */
+    private void readEverywhere() {
+        long nanosMax = 1_000_000 * options.workload().readMillisMax() / members.size();
+        scheduler.after(random.nextLong(nanosMax), "reader", () -> {
+            SimMember.Process process = calm ? null : anyProcess();
+            if (process != null) {
+                process.read(Conversions.unheard());
+            }
+            readEverywhere();
+        });
     }
 
     /** Waits for all repairs. Returns false if they wait for a quorum that is lost. */
@@ -413,9 +512,9 @@ final class Simulation {
                 operator.made(),
                 network.snapshots(),
                 compactions,
-                watchers.stream()
-                        .mapToInt(watcher -> watcher.watched().told().size())
-                        .sum(),
+                leases.renewals(),
+                leases.locks(),
+                watchers.stream().mapToInt(SimWatcher::responses).sum(),
                 administrator.enabled(),
                 administrator.refusals(),
                 administrator.lifted(),
@@ -431,16 +530,20 @@ final class Simulation {
     /** Compacts the history of keys from time to time, sometimes completely. */
     private void compact() {
         scheduler.after(SECOND / 4 + random.nextLong(2 * SECOND), "compaction", () -> {
-            if (quiet) {
-                return;
-            }
-            SimMember.Process process = anyProcess();
+            SimMember.Process process = quiet ? null : anyProcess();
             if (process != null) {
-                long revision = Math.max(1, process.store.currentRevision() - random.nextInt(20));
+                long revision =
+                        Math.max(1, process.store.currentRevision() - random.nextInt(random.nextBoolean() ? 3 : 20));
+                journal.compacting(revision);
                 process.propose(
                         Conversions.compaction(revision),
                         Administrator.ROOT,
-                        Completion.of(answer -> compactions++, error -> {}));
+                        Completion.of(
+                                answer -> {
+                                    compactions++;
+                                    journal.compacted(revision);
+                                },
+                                error -> {}));
             }
             compact();
         });
@@ -507,96 +610,17 @@ final class Simulation {
         return history.stream().filter(operation -> !operation.isUnknown()).count();
     }
 
-    private void checkAgreement() {
-        SimMember leader = null;
-        for (SimMember member : members.values()) {
-            SimMember.Process process = member.process();
-            if (process != null
-                    && process.raftStatus().softState().role() == RaftRole.LEADER
-                    && (leader == null
-                            || process.status.term() > require(leader).status.term())) {
-                leader = member;
-            }
-        }
-        if (leader == null) {
-            throw new AssertionError("liveness: no leader after all faults have ended");
-        }
-        SimMember.Process leading = require(leader);
-        if (answered() == 0) {
-            throw new AssertionError("liveness: no request was completed");
-        }
-        if (leading.lessor.size() > 0) {
-            throw new AssertionError("leases: " + leading.lessor.size() + " leases are left after their time");
-        }
-        for (long id : leading.raftStatus().progress().keySet()) {
-            if (leading.cluster.view().member(id) == null) {
-                throw new AssertionError("configuration: the leader " + leader + " counts " + Long.toHexString(id)
-                        + ", who is no member");
-            }
-            SimMember.Process process = require(machineOf(id));
-            if (process.apply.appliedIndex() != leading.apply.appliedIndex()
-                    || process.digest() != leading.digest()
-                    || !process.raftStatus()
-                            .configuration()
-                            .equals(leading.raftStatus().configuration())
-                    || hash(process) != hash(leading)
-                    || !space(process).equals(space(leading))) {
-                throw new AssertionError("agreement: " + machineOf(id) + " is at " + process.apply.appliedIndex() + " "
-                        + process.raftStatus().configuration() + ", the leader " + leader + " at "
-                        + leading.apply.appliedIndex() + " "
-                        + leading.raftStatus().configuration());
-            }
-        }
-        int[] left = {leading.raftStatus().progress().size()};
-        for (long id : leading.raftStatus().progress().keySet()) {
-            SimClient.readAll(require(machineOf(id)), history, scheduler, () -> left[0]--);
-        }
-        scheduler.runUntil(scheduler.now() + 5 * SECOND);
-        if (left[0] > 0) {
-            throw new AssertionError("liveness: " + left[0] + " members do not answer reads");
-        }
-    }
-
-    /** The space of all keys, after a check that the counters of the quotas equal this recount. */
-    private static PrefixUsage space(SimMember.Process process) {
-        try {
-            PrefixUsage total = UsageReport.of(process.store, UsageRequest.getDefaultInstance(), () -> false)
-                    .getTotal();
-            for (QuotaUsage usage : process.store.quotas().list()) {
-                if (usage.getKeys() != total.getKeys() || usage.getBytes() != total.getBytes()) {
-                    throw new AssertionError("quotas: " + process.member() + " has " + usage + ", but counts " + total);
-                }
-            }
-            return total.toBuilder().clearWrites().clearReads().build();
-        } catch (KvException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    private static SimMember.Process require(@Nullable SimMember member) {
-        SimMember.Process process = member == null ? null : member.process();
-        if (process == null) {
-            throw new AssertionError("liveness: " + member + " does not run after all faults have ended");
-        }
-        return process;
-    }
-
-    private static int hash(SimMember.Process process) {
-        try {
-            return process.store.hashKv(0).hash();
-        } catch (KvException e) {
-            throw new AssertionError(e);
-        }
-    }
-
     private void checkHistory() {
         List<Operation> all = new ArrayList<>(history);
-        clients.forEach(client -> all.addAll(client.expiries()));
+        all.addAll(leases.expiries());
         String wrong = HistoryCheck.check(
                 all,
-                lateReads,
-                watchers.stream().map(SimWatcher::watched).toList(),
-                watchers.stream().flatMap(watcher -> watcher.ended().stream()).toList());
+                List.of(),
+                List.of(),
+                Stream.concat(
+                                Stream.of(journal.asWatcher()),
+                                watchers.stream().flatMap(watcher -> watcher.watched().stream()))
+                        .toList());
         if (wrong != null) {
             throw new AssertionError(wrong);
         }

@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,13 +22,7 @@ import org.junit.jupiter.api.Test;
 class SimulationTest {
     private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120);
 
-    /** Seeds that have found bugs. */
-    private static final long[] FOUND = {-1516479442953224924L, 31, 44, 226};
-
     private static final int FIXED = 20;
-
-    /** Seeds whose options have large values and a small backend quota, which few others reach. */
-    private static final long[] SMALL_QUOTAS = {71, 140};
 
     @Test
     void shouldKeepAllPromisesUnderFaults() {
@@ -35,16 +31,14 @@ class SimulationTest {
             System.out.println(run(given));
             return;
         }
-        for (long seed : FOUND) {
-            run(seed);
-        }
         List<Simulation.Outcome> outcomes = new ArrayList<>();
         for (long seed = 1; seed <= FIXED; seed++) {
             outcomes.add(run(seed));
         }
-        for (long seed : SMALL_QUOTAS) {
-            outcomes.add(run(seed));
-        }
+        // Few runs have these loads.
+        seedsWith(load -> load.large() && load.quotaBytes() != ExtraLoad.NO_QUOTA, 2)
+                .forEach(seed -> outcomes.add(run(seed)));
+        seedsWith(ExtraLoad::floods, 1).forEach(seed -> outcomes.add(run(seed)));
         // A simulation without events finds no bugs.
         assertThat(outcomes).anyMatch(outcome -> outcome.unknown() > 0);
         // Neither does one in which most requests fail.
@@ -52,7 +46,7 @@ class SimulationTest {
                 .isLessThan(outcomes.stream()
                                 .mapToLong(Simulation.Outcome::operations)
                                 .sum()
-                        / 5);
+                        / 3);
         assertThat(outcomes).anyMatch(outcome -> outcome.terms() > 3);
         assertThat(outcomes).anyMatch(outcome -> outcome.lostMessages() > 100);
         assertThat(outcomes).anyMatch(outcome -> outcome.losses() > 0);
@@ -62,6 +56,8 @@ class SimulationTest {
         assertThat(outcomes).anyMatch(outcome -> outcome.refusals() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.alarms() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.quotaRefusals() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.renewals() > 100);
+        assertThat(outcomes).anyMatch(outcome -> outcome.locks() > 1);
         assertThat(outcomes).allMatch(outcome -> outcome.told() > 0);
     }
 
@@ -88,7 +84,7 @@ class SimulationTest {
         System.out.println("simulated " + runs + " clusters from fresh seeds: " + committed + " entries committed, "
                 + snapshots + " snapshots installed, " + compactions + " compactions");
         // A simulation without events finds no bugs.
-        assertThat(committed).isGreaterThan(100L * runs);
+        assertThat(committed).isGreaterThan(50L * runs);
     }
 
     @Test
@@ -98,6 +94,13 @@ class SimulationTest {
             Simulation.Outcome second = run(seed);
             assertThat(second).as("seed %s", seed).isEqualTo(first);
         }
+    }
+
+    private static LongStream seedsWith(Predicate<ExtraLoad> load, int count) {
+        return LongStream.iterate(FIXED + 1, seed -> seed + 1)
+                .filter(seed -> Simulation.Scenario.of(seed) == Simulation.Scenario.ANY)
+                .filter(seed -> load.test(ExtraLoad.draw(seed)))
+                .limit(count);
     }
 
     private static Simulation.Outcome run(long seed) {

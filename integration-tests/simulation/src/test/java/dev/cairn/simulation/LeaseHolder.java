@@ -1,0 +1,155 @@
+package dev.cairn.simulation;
+
+import dev.cairn.lease.Renewal;
+import dev.cairn.member.api.Completion;
+import dev.cairn.testing.history.Request;
+import dev.cairn.testing.history.Response;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * A client that takes one lease after the other, tries to take the lock with it, and renews it for a while: early,
+ * often, or when it has just expired. It stays with the member that renews, even if that is no longer the leader.
+ */
+final class LeaseHolder {
+    private static final long MILLISECOND = 1_000_000L;
+    private static final String LOCK = SimClient.ALL_KEYS + "lock";
+
+    /** The least that a member grants with the election timeout of the simulation. */
+    private static final int TTL_SECONDS_MIN = 2;
+
+    /** A confirmation, the end of a checkpoint or of an expiry, and the confirmation of an unknown lease. */
+    private static final int RENEWAL_STEPS = 3;
+
+    private final Simulation simulation;
+    private final SimScheduler scheduler;
+    private final SplittableRandom random;
+    private final LeaseLedger ledger;
+    private final SimClient client;
+
+    LeaseHolder(Simulation simulation, SimMember.World world, SimClient client) {
+        this.simulation = simulation;
+        this.scheduler = world.scheduler();
+        this.random = scheduler.random();
+        this.ledger = world.leases();
+        this.client = client;
+    }
+
+    void start() {
+        scheduler.after(random.nextLong(1000 * MILLISECOND), "holder", () -> {
+            SimMember.Process member = simulation.isQuiet() ? null : client.member();
+            if (member == null) {
+                start();
+            } else {
+                grant(member);
+            }
+        });
+    }
+
+    private void grant(SimMember.Process member) {
+        long ttlSeconds =
+                random.nextInt(TTL_SECONDS_MIN, simulation.options().workload().ttlSecondsMax() + 1);
+        long lease = ledger.create(ttlSeconds);
+        long sentAt = scheduler.now();
+        client.propose(member, new Request.Grant(lease), ttlSeconds, result -> {
+            if (result instanceof Response.Done) {
+                ledger.granted(lease, sentAt);
+                if (random.nextBoolean() && member.isAlive()) {
+                    lock(member, lease);
+                }
+                new Session(lease, 1000 * ttlSeconds, member.member()).next();
+            } else {
+                start();
+            }
+        });
+    }
+
+    private void lock(SimMember.Process member, long lease) {
+        Request take = new Request.Txn(
+                List.of(new Request.Compare(LOCK, 0, null)),
+                List.of(new Request.Put(LOCK, "lease " + lease, lease)),
+                List.of());
+        client.propose(member, take, 0, result -> {
+            if (result instanceof Response.Decided decided && decided.succeeded()) {
+                ledger.locked(lease);
+            }
+        });
+    }
+
+    /** The renewals of one lease. */
+    private final class Session {
+        private final long lease;
+        private final long gapNanosMax;
+        private final long endAt;
+
+        /** Whether it gives up at the first failure, so that its last renewal is one of a former leader. */
+        private final boolean givesUp = random.nextInt(3) == 0;
+
+        private SimMember renewer;
+        private boolean over;
+        private boolean renewed;
+
+        Session(long lease, long ttlMillis, SimMember renewer) {
+            this.lease = lease;
+            this.renewer = renewer;
+            gapNanosMax = MILLISECOND * Weights.oneOf(random, 200, 500, ttlMillis / 2, ttlMillis, 2 * ttlMillis);
+            endAt = scheduler.now() + random.nextLong(MILLISECOND * Weights.oneOf(random, 1000, 8000, 20_000));
+        }
+
+        /** It does not wait for the answer, like a client with a short deadline. */
+        void next() {
+            scheduler.after(random.nextLong(gapNanosMax), "keep alive", () -> {
+                if (over || simulation.isQuiet() || scheduler.now() > endAt) {
+                    over = true;
+                    start();
+                } else {
+                    renew();
+                    next();
+                }
+            });
+        }
+
+        private void renew() {
+            SimMember.Process member = renewer.process();
+            if (member == null || !renewer.serves()) {
+                failed();
+                return;
+            }
+            long sentAt = scheduler.now();
+            // A renewal sent to a paused member is the first thing that it processes when it resumes.
+            member.execute(() -> member.renewals.renew(
+                    lease,
+                    member.requests.open(
+                            "a renewal",
+                            RENEWAL_STEPS,
+                            Completion.of(renewal -> answered(member, renewal, sentAt), error -> failed()))));
+            if (random.nextInt(100) < simulation.options().workload().movePercent() / 4) {
+                move();
+            }
+        }
+
+        private void answered(SimMember.Process member, Renewal renewal, long sentAt) {
+            if (renewal.state() == Renewal.State.RENEWED) {
+                scheduler.note(member.member() + " renews lease " + lease);
+                renewed = true;
+                ledger.renewed(lease, sentAt, member.checks.confirmedAt());
+            } else if (renewal.state() == Renewal.State.UNKNOWN) {
+                // The answer may come from within the entry that ends the lease.
+                scheduler.after(0, "not found", () -> ledger.notFound(lease));
+                over = true;
+            } else {
+                failed();
+            }
+        }
+
+        private void failed() {
+            over |= givesUp && renewed;
+            move();
+        }
+
+        private void move() {
+            SimMember.Process leader = simulation.anyLeader(false);
+            renewer = leader == null ? renewer : leader.member();
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package dev.cairn.simulation;
+
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs fresh seeds of all scenarios, without JUnit.
+ *
+ * <pre>
+ * Search SECONDS          stops at the first failure, with exit code 1
+ * Search SECONDS all      prints each failure and goes on
+ * Search seed SEED        repeats one run, and prints its last events if it fails
+ * </pre>
+ */
+public final class Search {
+    private static final int REASON_MAX = 600;
+
+    private Search() {}
+
+    public static void main(String[] arguments) {
+        System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+        System.setProperty("slf4j.internal.verbosity", "WARN");
+        boolean passed = arguments[0].equals("seed")
+                ? repeat(Long.parseLong(arguments[1]))
+                : search(Long.parseLong(arguments[0]), arguments.length > 1);
+        System.exit(passed ? 0 : 1);
+    }
+
+    /** The seed also chooses the scenario. */
+    private static Simulation simulation(long seed) {
+        return seed % 16 == 1
+                ? new Simulation(seed, PlantedBug.NONE, Simulation.Scenario.LOSSES)
+                : new Simulation(seed);
+    }
+
+    /** Faults find more than the rest after them, so few runs have a second round. */
+    private static int rounds(long seed) {
+        return seed % 5 == 0 ? 2 : 1;
+    }
+
+    private static boolean search(long seconds, boolean goesOn) {
+        SplittableRandom fresh = new SplittableRandom();
+        long start = System.nanoTime();
+        int runs = 0;
+        int failures = 0;
+        while (System.nanoTime() - start < TimeUnit.SECONDS.toNanos(seconds) && (goesOn || failures == 0)) {
+            long seed = fresh.nextLong(1L << 48);
+            runs++;
+            try {
+                simulation(seed).run(rounds(seed));
+            } catch (AssertionError | RuntimeException e) {
+                failures++;
+                System.out.printf(
+                        "FAILED seed %d, run %d, after %.1f s: %s%n",
+                        seed, runs, (System.nanoTime() - start) / 1e9, reason(e));
+            }
+        }
+        System.out.println(runs + " runs, " + failures + " failed");
+        return failures == 0;
+    }
+
+    private static boolean repeat(long seed) {
+        Simulation simulation = simulation(seed);
+        System.out.println(simulation);
+        try {
+            System.out.println(simulation.run(rounds(seed)));
+            return true;
+        } catch (AssertionError | RuntimeException e) {
+            System.out.println(simulation.trace());
+            e.printStackTrace(System.out);
+            return false;
+        }
+    }
+
+    /** The innermost message, in one line. */
+    static String reason(Throwable failure) {
+        Throwable cause = failure;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        String text = cause instanceof AssertionError ? String.valueOf(cause.getMessage()) : cause.toString();
+        String line = text.lines().findFirst().orElse("");
+        return line.substring(0, Math.min(REASON_MAX, line.length()));
+    }
+}

@@ -1,0 +1,126 @@
+package dev.cairn.simulation;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.proto.etcdserverpb.WatchProgressRequest;
+import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.watch.EncodedResponse;
+import dev.cairn.watch.WatchOutput;
+import dev.cairn.watch.WatchStream;
+import java.util.ArrayDeque;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/** A watch stream between a client and a member. It keeps the order, and at times takes no responses. */
+final class SimWatchStream implements WatchOutput {
+    /** Short, so that a watcher that is far behind catches up while the cluster rests. */
+    private static final long QUIET_BLOCKED_NANOS_MAX = 5_000_000;
+
+    private final Simulation simulation;
+    private final SimScheduler scheduler;
+    private final SplittableRandom random;
+    private final SimMember.Process member;
+    private final Consumer<WatchResponse> receiver;
+    private final WatchStream stream;
+    private final ArrayDeque<WatchRequest> unread = new ArrayDeque<>();
+    private final long blockedNanosMax;
+    private final int blocksOneIn;
+    private boolean ended;
+    private boolean blocked;
+    private long lastTaskAt;
+    private long lastArrivalAt;
+
+    SimWatchStream(
+            Simulation simulation, SimScheduler scheduler, SimMember.Process member, Consumer<WatchResponse> receiver) {
+        this.simulation = simulation;
+        this.scheduler = scheduler;
+        this.random = scheduler.random();
+        this.member = member;
+        this.receiver = receiver;
+        this.blockedNanosMax = 1_000_000 * Weights.oneOf(random, 30, 300, 2000);
+        this.blocksOneIn = (int) Weights.oneOf(random, 8, 20, 200);
+        this.stream = member.watches.open(this);
+    }
+
+    boolean isOpen() {
+        return !ended && member.isAlive();
+    }
+
+    void close() {
+        ended = true;
+        later(stream::close);
+    }
+
+    void request(WatchRequest.Builder request) {
+        unread.add(request.build());
+        execute(this::read);
+    }
+
+    void askProgress() {
+        request(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));
+    }
+
+    private void read() {
+        if (stream.acceptsRequests()) {
+            stream.onRequest(unread.remove());
+        } else {
+            scheduler.after(10_000_000, "unread", () -> execute(this::read));
+        }
+    }
+
+    @Override
+    public boolean isReady() {
+        if (!blocked && random.nextInt(blocksOneIn) == 0) {
+            blocked = true;
+            scheduler.after(
+                    random.nextLong(simulation.isQuiet() ? QUIET_BLOCKED_NANOS_MAX : blockedNanosMax), "ready", () -> {
+                        blocked = false;
+                        execute(stream::onReady);
+                    });
+        }
+        return !blocked;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        later(() -> {
+            if (!ended) {
+                task.run();
+            }
+        });
+    }
+
+    private void later(Runnable task) {
+        // Tasks run in order, even if the process is paused in the meantime.
+        lastTaskAt = Math.max(lastTaskAt, member.awakeAt()) + 1 + random.nextLong(50_000);
+        scheduler.at(lastTaskAt, "stream", () -> {
+            if (member.isAlive()) {
+                task.run();
+            }
+        });
+    }
+
+    @Override
+    public void send(EncodedResponse response) {
+        lastArrivalAt = Math.max(lastArrivalAt, scheduler.now()) + 1 + random.nextLong(1_000_000);
+        scheduler.at(lastArrivalAt, "watched", () -> {
+            // Responses in flight are lost when the member crashes or the client disconnects.
+            if (isOpen()) {
+                receiver.accept(parse(response));
+            }
+        });
+    }
+
+    @Override
+    public void fail(Failure failure) {
+        ended = true;
+    }
+
+    private static WatchResponse parse(EncodedResponse encoded) {
+        try {
+            return WatchResponse.parseFrom(encoded.toByteString());
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError("invalid watch response", e);
+        }
+    }
+}

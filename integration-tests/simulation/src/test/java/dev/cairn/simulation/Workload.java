@@ -1,0 +1,51 @@
+package dev.cairn.simulation;
+
+import java.util.SplittableRandom;
+
+/**
+ * What the clients of one run do. Immutable.
+ *
+ * @param movePercent the chance that a client turns to another member; otherwise it stays, even with one that is cut off
+ * @param patienceMillis how long a client waits for an answer
+ * @param readMillisMax the longest time between two further reads at each member; 0 for none
+ * @param holders the number of clients that keep leases alive and take the lock
+ * @param streams the number of streams with changing watchers
+ */
+record Workload(
+        Weights<Kind> kinds,
+        int clients,
+        int keys,
+        long thinkMillisMax,
+        int movePercent,
+        long patienceMillis,
+        long readMillisMax,
+        int holders,
+        int ttlSecondsMax,
+        int streams) {
+
+    enum Kind {
+        PUT,
+        PUT_WITH_LEASE,
+        GET,
+        LIST,
+        SERIALIZABLE_READ,
+        READ_OF_THE_PAST,
+        DELETE,
+        TXN,
+        REVOKE
+    }
+
+    static Workload draw(SplittableRandom random) {
+        return new Workload(
+                Weights.draw(random, Kind.class, Kind.PUT),
+                2 + random.nextInt(4),
+                2 + random.nextInt(6),
+                Weights.oneOf(random, 80, 200, 400, 1000),
+                (int) Weights.oneOf(random, 3, 20, 100),
+                Weights.oneOf(random, 700, 3000, 3000, 9000),
+                Weights.oneOf(random, 0, 0, 100, 400, 1000),
+                (int) Weights.oneOf(random, 0, 2, 4, 8),
+                (int) Weights.oneOf(random, 2, 4, 8),
+                (int) Weights.oneOf(random, 0, 1, 3));
+    }
+}
