@@ -493,8 +493,11 @@ final class Simulation {
                 throw new AssertionError("liveness: not whole after all faults have ended: "
                         + members().stream().filter(member -> !member.isWhole()).toList());
             }
+            // A long wait is cheaper without clients.
+            quiet = seconds >= HOPELESS_SECONDS;
             scheduler.runUntil(scheduler.now() + SECOND);
         }
+        quiet = false;
         return true;
     }
 

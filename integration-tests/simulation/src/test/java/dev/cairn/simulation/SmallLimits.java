@@ -9,8 +9,8 @@ import java.lang.reflect.Field;
 import java.util.SplittableRandom;
 
 /**
- * Lowers limits that no flag sets and that a short run would never reach, so that the code behind them runs. Call before
- * the loops start. Stateless.
+ * Lowers limits that no flag sets and that a short run would never reach, so that the code behind them runs. Call
+ * before the loops start. Stateless.
  */
 final class SmallLimits {
     private SmallLimits() {}

@@ -5,7 +5,7 @@ import java.util.SplittableRandom;
 /**
  * What the clients of one run do. Immutable.
  *
- * @param movePercent the chance that a client turns to another member; otherwise it stays, even with one that is cut off
+ * @param movePercent the chance that a client turns to another member; otherwise it stays, even if that is cut off
  * @param patienceMillis how long a client waits for an answer
  * @param readMillisMax the longest time between two further reads at each member; 0 for none
  * @param holders the number of clients that keep leases alive and take the lock

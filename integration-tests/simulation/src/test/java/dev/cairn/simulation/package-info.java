@@ -4,8 +4,9 @@
  *
  * <p>Read first: {@link dev.cairn.simulation.Simulation} (one run), {@link dev.cairn.simulation.SimMember} (the
  * server's own core of a member, and its simulated environment), {@link dev.cairn.simulation.SimScheduler} (time and
- * random numbers), {@link dev.cairn.simulation.FaultMix} (the kinds of fault), {@link dev.cairn.simulation.MemberChecks}
- * (what is checked after each step), {@link dev.cairn.simulation.PlantedBug} (the bugs that it must find).
+ * random numbers), {@link dev.cairn.simulation.FaultMix} (the kinds of fault),
+ * {@link dev.cairn.simulation.MemberChecks} (what is checked after each step),
+ * {@link dev.cairn.simulation.PlantedBug} (the bugs that it must find).
  *
  * <p>Confined to the thread of the test. Nothing in a run may read a clock, use another source of randomness or start a
  * thread: two runs with the same seed must be identical, event by event.
