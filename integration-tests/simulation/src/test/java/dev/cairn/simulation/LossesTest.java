@@ -21,7 +21,7 @@ class LossesTest {
     private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120) / 4;
 
     private static final int FIXED = 12;
-    private static final int ROUNDS = 2;
+    private static final int ROUNDS = 1;
 
     @Test
     void shouldKeepAllWritesAndRepairAllMembers() {

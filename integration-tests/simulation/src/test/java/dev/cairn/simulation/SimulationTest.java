@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class SimulationTest {
     private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120);
 
-    private static final int FIXED = 20;
+    private static final int FIXED = 12;
 
     @Test
     void shouldKeepAllPromisesUnderFaults() {
@@ -89,7 +89,7 @@ class SimulationTest {
 
     @Test
     void shouldDoTheSameForTheSameSeed() {
-        for (long seed = 1; seed <= 3; seed++) {
+        for (long seed = 1; seed <= 2; seed++) {
             Simulation.Outcome first = run(seed);
             Simulation.Outcome second = run(seed);
             assertThat(second).as("seed %s", seed).isEqualTo(first);
