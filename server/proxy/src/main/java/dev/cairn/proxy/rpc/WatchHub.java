@@ -174,8 +174,9 @@ final class WatchHub {
 
         boolean hasAllFor(Watcher watcher) {
             if (watcher.beginsNow()) {
-                // It has received no events yet, so it can start at the position of this broadcast.
-                return header != null || next == 0 || next <= watcher.next();
+                // It has received no events yet, so it can start at the position of this broadcast, unless that is in
+                // the future.
+                return next <= watcher.next() || header != null && next <= header.getRevision() + 1;
             }
             return next > 0 && next <= watcher.next();
         }

@@ -227,6 +227,21 @@ class GrpcProxyTest {
     }
 
     @Test
+    void shouldNotShareAWatchThatStartsInTheFuture() throws Exception {
+        start(false);
+        Client future = new Client().watch(1000);
+        member().nextWatch().created(10);
+        assertThat(future.next().getCreated()).isTrue();
+
+        Client present = new Client().watch(0);
+        FakeMember.Watch own = member().nextWatch();
+        own.created(10);
+        assertThat(present.next().getHeader().getRevision()).isEqualTo(10);
+        own.answers().onNext(event(11));
+        assertThat(present.next().getEvents(0).getKv().getModRevision()).isEqualTo(11);
+    }
+
+    @Test
     void shouldBeginWithWhatComesBehindTheRequest() throws Exception {
         start(false);
         Client early = new Client().watch(0);
