@@ -29,6 +29,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -779,6 +780,10 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
             queue.removeIf(queued -> streams.get(queued.id) != queued);
         }
         endIfDone();
+    }
+
+    AtomicLong requestRoom() {
+        return owner.requestRoom();
     }
 
     ResponseBacklog.Share backlog() {

@@ -27,6 +27,9 @@ public final class GrpcConnections {
     /** Compressed responses that wait for their clients take at most this fraction of the heap. */
     private static final int COMPRESSED_PART = 32;
 
+    /** Long requests that are partly received take at most this fraction of the heap, or two of the longest. */
+    private static final int REQUESTS_PART = 4;
+
     private final GrpcSettings settings;
     private final Context context;
     private final HandlerRegistry methods;
@@ -35,6 +38,7 @@ public final class GrpcConnections {
     private final Map<EventLoop, ConnectionWakeups> wakeups = new ConcurrentHashMap<>();
     private final @Nullable HttpRequestHandler httpHandler;
     private final AtomicLong compressionRoom;
+    private final AtomicLong requestRoom;
     private final ResponseBacklog backlog;
     private boolean draining;
 
@@ -55,6 +59,8 @@ public final class GrpcConnections {
         this.settings = settings;
         this.backlog = backlog;
         this.compressionRoom = new AtomicLong(settings.heapBytes() / COMPRESSED_PART);
+        this.requestRoom =
+                new AtomicLong(Math.max(settings.heapBytes() / REQUESTS_PART, 2L * settings.messageBytesMax()));
         this.context = context;
         this.methods = methods;
         this.tracers = tracers;
@@ -116,6 +122,11 @@ public final class GrpcConnections {
 
     GrpcSettings settings() {
         return settings;
+    }
+
+    /** How many more bytes long requests that are partly received may take. */
+    AtomicLong requestRoom() {
+        return requestRoom;
     }
 
     ResponseBacklog backlog() {

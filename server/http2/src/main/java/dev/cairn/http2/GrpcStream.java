@@ -82,7 +82,9 @@ final class GrpcStream extends ConnectionStream {
         this.call = new StreamCall<>(
                 this, method.getMethodDescriptor(), connection.attributes(), head.authority(), compression);
         this.messages = new MessageReader(
-                connection.settings().messageBytesMax(), compression == null ? null : compression.decompressor());
+                connection.settings().messageBytesMax(),
+                connection.requestRoom(),
+                compression == null ? null : compression.decompressor());
     }
 
     /** Passes the call to its service. */
@@ -542,6 +544,7 @@ final class GrpcStream extends ConnectionStream {
         outboundMessages.clear();
         waitingBytes = 0;
         release(0);
+        messages.discard();
         releaseInboundBuffer();
         // A call that the service has closed is not marked as cancelled.
         if (outcome == null) {

@@ -10,31 +10,42 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Splits the data of one stream into messages. Confined to the connection's event loop.
  *
  * <p>It buffers the received part of a message. The buffer grows with the bytes received, not with the length in the
- * prefix, so a client that announces long messages and does not send them takes no memory.
+ * prefix, so a client that announces long messages and does not send them takes no memory. The buffers of long
+ * messages share a limit over all connections, because a client sends its concurrent requests interleaved.
  */
 final class MessageReader {
     /** One byte for the compression flag, four for the length. */
     static final int PREFIX_BYTES = 5;
 
     private static final int FIRST_BUFFER_BYTES = 4096;
+    private static final byte[] NO_BYTES = {};
+
+    /** Messages up to this length do not count towards the shared limit, so that long ones cannot keep them out. */
+    private static final int SHORT_BYTES = 16 << 10;
 
     private final int bytesMax;
+    private final AtomicLong room;
     private final @Nullable Decompressor decompressor;
 
     private int prefixBytes;
     private boolean compressed;
     private int length;
-    private byte[] body = {};
+    private byte[] body = NO_BYTES;
     private int bodyBytes;
 
-    /** @param decompressor for compressed messages; null if the call has no encoding */
-    MessageReader(int bytesMax, @Nullable Decompressor decompressor) {
+    /**
+     * @param room how many more bytes the buffers of long messages may take
+     * @param decompressor for compressed messages; null if the call has no encoding
+     */
+    MessageReader(int bytesMax, AtomicLong room, @Nullable Decompressor decompressor) {
+        this.room = room;
         this.bytesMax = bytesMax;
         this.decompressor = decompressor;
     }
@@ -65,8 +76,7 @@ final class MessageReader {
         }
         int step = Math.min(data.readableBytes(), length - bodyBytes);
         if (bodyBytes + step > body.length) {
-            body = Arrays.copyOf(
-                    body, Math.min(length, Math.max(FIRST_BUFFER_BYTES, Math.max(2 * body.length, bodyBytes + step))));
+            grow(Math.min(length, Math.max(FIRST_BUFFER_BYTES, Math.max(2 * body.length, bodyBytes + step))));
         }
         data.readBytes(body, bodyBytes, step);
         bodyBytes += step;
@@ -74,10 +84,30 @@ final class MessageReader {
             return null;
         }
         Message message = new Message(Unpooled.wrappedBuffer(body, 0, length));
+        discard();
+        return decoded(message);
+    }
+
+    /** Forgets the message that is being received, and returns its room. */
+    void discard() {
+        if (body.length > 0 && length > SHORT_BYTES) {
+            room.addAndGet(body.length);
+        }
         prefixBytes = 0;
         bodyBytes = 0;
-        body = new byte[0];
-        return decoded(message);
+        body = NO_BYTES;
+    }
+
+    private void grow(int bytes) {
+        int more = bytes - body.length;
+        if (length > SHORT_BYTES && room.addAndGet(-more) < 0) {
+            room.addAndGet(more);
+            discard();
+            throw Status.RESOURCE_EXHAUSTED
+                    .withDescription("too many long requests are being received at once; try again")
+                    .asRuntimeException();
+        }
+        body = Arrays.copyOf(body, bytes);
     }
 
     private void takePrefix(int next) {
