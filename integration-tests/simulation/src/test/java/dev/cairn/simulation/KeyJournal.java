@@ -108,6 +108,12 @@ final class KeyJournal {
         return end == null ? key.equals(first) : key.compareTo(first) >= 0 && key.compareTo(end) < 0;
     }
 
+    /** What a read of all keys returns at the newest revision. */
+    Response newestKeys() {
+        return new Response(
+                newest(), new Response.Found(List.copyOf(at(newest()).keys().values())));
+    }
+
     /** Reads the current keys of a store, and checks them. */
     Response read(MvccStore store, Request.Range range) {
         return Objects.requireNonNull(read(store, range, 0, 0));

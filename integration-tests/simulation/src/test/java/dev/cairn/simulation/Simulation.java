@@ -616,6 +616,11 @@ final class Simulation {
     private void checkHistory() {
         List<Operation> all = new ArrayList<>(history);
         all.addAll(leases.expiries());
+        if (quorumLost) {
+            // No member answers a last read. Without one, the order would end before the last unanswered writes.
+            Request.Range keys = new Request.Range(SimClient.ALL_KEYS, SimClient.ALL_KEYS_END);
+            all.add(new Operation(-1, keys, now() + 1, now() + 2, journal.newestKeys()));
+        }
         String wrong = HistoryCheck.check(
                 all,
                 List.of(),
