@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  *       except for the keys that the store attaches while it scans them.
  *   <li>One thread runs {@link #doWork}, the expiry duty.
  *   <li>Any thread may renew and query. A renewal takes no lock: it changes the expiry in the lease, and the wheel
- *       notices when the lease's old slot is due. It takes the lock only if a promotion has
- *       spread the lease, or if the lease has a checkpoint.
+ *       notices when the lease's old slot is due. It takes the lock only if a promotion has spread the lease, or
+ *       if the lease has a checkpoint.
  *   <li>Any thread may promote and demote, in the order of the member's role changes. Both visit every lease with the
  *       lock held, which blocks grants and revocations.
  * </ul>

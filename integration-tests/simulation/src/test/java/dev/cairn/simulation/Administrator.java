@@ -18,6 +18,7 @@ import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.simulation.plan.ExtraLoad;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;

@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import dev.cairn.simulation.plan.Losses;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

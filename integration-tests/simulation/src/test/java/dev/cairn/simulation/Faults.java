@@ -5,6 +5,8 @@ import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import dev.cairn.simulation.plan.FaultMix;
+import dev.cairn.simulation.plan.Weights;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

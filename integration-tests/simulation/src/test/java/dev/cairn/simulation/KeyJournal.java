@@ -3,6 +3,7 @@ package dev.cairn.simulation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.simulation.plan.Weights;
 import dev.cairn.testing.history.Event;
 import dev.cairn.testing.history.KeyValue;
 import dev.cairn.testing.history.Messages;

@@ -2,6 +2,7 @@ package dev.cairn.simulation;
 
 import dev.cairn.lease.Renewal;
 import dev.cairn.member.api.Completion;
+import dev.cairn.simulation.plan.Weights;
 import dev.cairn.testing.history.Request;
 import dev.cairn.testing.history.Response;
 import java.util.List;

@@ -54,6 +54,7 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import dev.cairn.simulation.plan.Losses;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.testing.history.Request;
 import dev.cairn.threads.ThreadOwner;

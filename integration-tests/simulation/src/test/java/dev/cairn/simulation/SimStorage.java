@@ -23,6 +23,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.simulation.plan.Weights;
 import dev.cairn.virtual.PowerCutDisk;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapListener;

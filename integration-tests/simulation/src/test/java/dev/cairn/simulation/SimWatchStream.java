@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.proto.etcdserverpb.WatchProgressRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.simulation.plan.Weights;
 import dev.cairn.watch.EncodedResponse;
 import dev.cairn.watch.WatchOutput;
 import dev.cairn.watch.WatchStream;

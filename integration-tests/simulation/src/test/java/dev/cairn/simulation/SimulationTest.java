@@ -2,6 +2,7 @@ package dev.cairn.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.simulation.plan.ExtraLoad;
 import dev.cairn.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;

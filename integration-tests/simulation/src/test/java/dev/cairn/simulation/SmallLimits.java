@@ -2,6 +2,7 @@ package dev.cairn.simulation;
 
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
+import dev.cairn.simulation.plan.Weights;
 import dev.cairn.watch.WatchHub;
 import dev.cairn.watch.WatchOptions;
 import java.lang.reflect.Constructor;

@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import dev.cairn.simulation.plan.Weights;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 

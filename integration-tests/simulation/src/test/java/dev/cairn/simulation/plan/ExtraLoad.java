@@ -1,10 +1,10 @@
-package dev.cairn.simulation;
+package dev.cairn.simulation.plan;
 
 import java.util.SplittableRandom;
 
 /**
  * Additional load on a cluster, beyond small requests without users. Derived from the seed separately from
- * {@link Options}, so that seeds without additional load are not affected. Immutable.
+ * {@code Options}, so that seeds without additional load are not affected. Immutable.
  *
  * @param large whether some values are large, and some exceed the request limit
  * @param quotaBytes the quota of the stores, low enough to be reached; {@link #NO_QUOTA} for no limit
@@ -13,14 +13,14 @@ import java.util.SplittableRandom;
  *     occur then
  * @param prefixQuotas whether the clients' keys have changing quotas, which refuse some writes
  */
-record ExtraLoad(boolean large, long quotaBytes, boolean users, boolean floods, boolean prefixQuotas) {
-    static final long NO_QUOTA = -1;
-    static final ExtraLoad NONE = new ExtraLoad(false, NO_QUOTA, false, false, false);
+public record ExtraLoad(boolean large, long quotaBytes, boolean users, boolean floods, boolean prefixQuotas) {
+    public static final long NO_QUOTA = -1;
+    public static final ExtraLoad NONE = new ExtraLoad(false, NO_QUOTA, false, false, false);
 
     private static final long QUOTA_BYTES_MIN = 20_000;
     private static final long QUOTA_BYTES_MAX = 220_000;
 
-    static ExtraLoad draw(long seed) {
+    public static ExtraLoad draw(long seed) {
         SplittableRandom random = new SplittableRandom(~seed);
         return new ExtraLoad(
                 random.nextInt(10) == 0,

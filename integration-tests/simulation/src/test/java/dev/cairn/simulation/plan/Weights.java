@@ -1,4 +1,4 @@
-package dev.cairn.simulation;
+package dev.cairn.simulation.plan;
 
 import java.util.EnumMap;
 import java.util.Map;
@@ -8,10 +8,10 @@ import java.util.SplittableRandom;
  * A random subset of some kinds, each with a random weight (swarm testing). Kinds that are always present suppress each
  * other: a crash ends every stall, and a deletion every long history of a key. Immutable.
  */
-record Weights<K extends Enum<K>>(Map<K, Integer> weights) {
+public record Weights<K extends Enum<K>>(Map<K, Integer> weights) {
     /** @param always these kinds are in every subset, and at least one kind is */
     @SafeVarargs
-    static <K extends Enum<K>> Weights<K> draw(SplittableRandom random, Class<K> type, K... always) {
+    public static <K extends Enum<K>> Weights<K> draw(SplittableRandom random, Class<K> type, K... always) {
         Map<K, Integer> weights = new EnumMap<>(type);
         K[] kinds = type.getEnumConstants();
         int percent = 15 + random.nextInt(70);
@@ -30,16 +30,16 @@ record Weights<K extends Enum<K>>(Map<K, Integer> weights) {
     }
 
     /** One of the values, with equal chances. */
-    static long oneOf(SplittableRandom random, long... values) {
+    public static long oneOf(SplittableRandom random, long... values) {
         return values[random.nextInt(values.length)];
     }
 
     /** 0 for a kind that is not in the subset. */
-    int of(K kind) {
+    public int of(K kind) {
         return weights.getOrDefault(kind, 0);
     }
 
-    K pick(SplittableRandom random) {
+    public K pick(SplittableRandom random) {
         int left = random.nextInt(
                 weights.values().stream().mapToInt(Integer::intValue).sum());
         for (Map.Entry<K, Integer> each : weights.entrySet()) {

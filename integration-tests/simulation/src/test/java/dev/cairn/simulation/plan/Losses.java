@@ -1,4 +1,4 @@
-package dev.cairn.simulation;
+package dev.cairn.simulation.plan;
 
 import java.util.SplittableRandom;
 
@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
  * @param late whether repairs begin only after the faults have ended, so that refused members keep trying until then
  * @param beyondQuorum whether damage may hit so many voters that no quorum is left
  */
-record Losses(int voters, boolean replica, boolean late, boolean beyondQuorum) {
-    static Losses draw(SplittableRandom random) {
+public record Losses(int voters, boolean replica, boolean late, boolean beyondQuorum) {
+    public static Losses draw(SplittableRandom random) {
         int dice = random.nextInt(10);
         int voters = dice == 0 ? 1 : dice < 4 ? 5 : 3;
         return new Losses(
@@ -22,7 +22,7 @@ record Losses(int voters, boolean replica, boolean late, boolean beyondQuorum) {
     }
 
     /** The number of voters that the cluster can do without. */
-    int tolerated() {
+    public int tolerated() {
         return (voters - 1) / 2;
     }
 }

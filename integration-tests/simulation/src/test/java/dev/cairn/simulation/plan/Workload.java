@@ -1,4 +1,4 @@
-package dev.cairn.simulation;
+package dev.cairn.simulation.plan;
 
 import java.util.SplittableRandom;
 
@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
  * @param holders the number of clients that keep leases alive and take the lock
  * @param streams the number of streams with changing watchers
  */
-record Workload(
+public record Workload(
         Weights<Kind> kinds,
         int clients,
         int keys,
@@ -23,7 +23,7 @@ record Workload(
         int ttlSecondsMax,
         int streams) {
 
-    enum Kind {
+    public enum Kind {
         PUT,
         PUT_WITH_LEASE,
         GET,
@@ -35,7 +35,7 @@ record Workload(
         REVOKE
     }
 
-    static Workload draw(SplittableRandom random) {
+    public static Workload draw(SplittableRandom random) {
         return new Workload(
                 Weights.draw(random, Kind.class, Kind.PUT),
                 2 + random.nextInt(4),

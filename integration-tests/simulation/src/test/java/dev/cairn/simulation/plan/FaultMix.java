@@ -1,4 +1,4 @@
-package dev.cairn.simulation;
+package dev.cairn.simulation.plan;
 
 import dev.cairn.raft.message.Message;
 import java.util.SplittableRandom;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param ordered whether links keep the order of their messages
  * @param eager whether members crash immediately after sending a promise, and restart at once
  */
-record FaultMix(
+public record FaultMix(
         Weights<Kind> kinds,
         Weights<Trigger> triggers,
         int perMinute,
@@ -31,7 +31,7 @@ record FaultMix(
         boolean ordered,
         boolean eager) {
 
-    enum Kind {
+    public enum Kind {
         CRASH,
         /** Power fails during one of the next disk operations. */
         POWER_CUT,
@@ -56,7 +56,7 @@ record FaultMix(
         WALL_CLOCK_STEP
     }
 
-    enum Trigger {
+    public enum Trigger {
         ELECTION,
         HAND_OVER,
         READ,
@@ -64,7 +64,7 @@ record FaultMix(
         APPEND,
         SNAPSHOT;
 
-        static @Nullable Trigger of(Message message) {
+        public static @Nullable Trigger of(Message message) {
             return switch (message.type()) {
                 case PRE_VOTE_RESP, VOTE, VOTE_RESP -> ELECTION;
                 case TIMEOUT_NOW, TRANSFER_LEADER -> HAND_OVER;
@@ -77,7 +77,7 @@ record FaultMix(
         }
     }
 
-    static FaultMix draw(SplittableRandom random, boolean few) {
+    public static FaultMix draw(SplittableRandom random, boolean few) {
         long millisMax = Weights.oneOf(random, 300, 1500, 3000, 3000, 6000);
         // Long faults are rarer, so that the cluster works between them.
         int perMinute = (int) (Weights.oneOf(random, 20, 40, 70, 120) * Math.sqrt(3000.0 / millisMax));
@@ -85,7 +85,7 @@ record FaultMix(
     }
 
     /** Elections all the time. */
-    static FaultMix storm(SplittableRandom random) {
+    public static FaultMix storm(SplittableRandom random) {
         Weights<Kind> kinds = Weights.draw(random, Kind.class, Kind.CRASH, Kind.PARTITION, Kind.HAND_OVER);
         return of(random, kinds, 100 + random.nextInt(200), 1000, true);
     }
