@@ -224,9 +224,15 @@ public final class RequestAuthorizer {
             return null;
         }
         List<ByteString> keys = leaseKeys.attachedKeys(lease);
-        if (keys == null) {
-            return AuthError.LEASE_KEYS_UNKNOWN;
-        }
+        return keys == null ? AuthError.LEASE_KEYS_UNKNOWN : each(snapshot, who, keys, write);
+    }
+
+    /** Checks the keys of a lease as they are returned, by the rule for the request that asks for them. */
+    public @Nullable AuthError onAttachedKeys(AuthSnapshot snapshot, AuthInfo who, List<ByteString> keys) {
+        return snapshot.refusalUnlessRoot(who) == null ? null : each(snapshot, who, keys, false);
+    }
+
+    private static @Nullable AuthError each(AuthSnapshot snapshot, AuthInfo who, List<ByteString> keys, boolean write) {
         for (ByteString key : keys) {
             KeyRange range = KeyRange.single(key);
             AuthError refusal = write ? snapshot.refusalToWrite(who, range) : snapshot.refusalToRead(who, range);

@@ -33,7 +33,6 @@ import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -156,7 +155,7 @@ public final class LeaseService {
                 // token does not matter here.
                 if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
                     completion.fail(EtcdError.AUTH_OLD_REVISION);
-                } else if (access.isOn() && !mayRead(who, response.getKeysList())) {
+                } else if (!access.mayListAttached(who, response.getKeysList())) {
                     // A key was attached after the check.
                     completion.fail(EtcdError.PERMISSION_DENIED);
                 } else {
@@ -165,12 +164,6 @@ public final class LeaseService {
             }));
             access.check(Operation.LEASE_TIME_TO_LIVE, request, caller, completion.after(permitted));
         }));
-    }
-
-    private boolean mayRead(AuthInfo who, List<ByteString> keys) {
-        return keys.stream()
-                .allMatch(key -> access.mayRead(
-                        who, RangeRequest.newBuilder().setKey(key).build()));
     }
 
     private void timeToLive(

@@ -1,5 +1,6 @@
 package dev.cairn.member.access;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cairn.auth.AuthError;
 import dev.cairn.auth.AuthException;
@@ -145,6 +146,11 @@ public final class Access {
     /** Whether a caller that has been identified may read all keys of the range. */
     public boolean mayRead(AuthInfo who, RangeRequest keys) {
         return authorizer.onServe(store.snapshot(), who, Operation.RANGE, keys) == null;
+    }
+
+    /** Whether a caller that has been identified may learn that these keys are attached to a lease. */
+    public boolean mayListAttached(AuthInfo who, List<ByteString> keys) {
+        return authorizer.onAttachedKeys(store.snapshot(), who, keys) == null;
     }
 
     /** Like {@link #check}, for a read-only transaction. */
