@@ -210,7 +210,7 @@ public final class DirectoryGuard implements Duty {
                     ? "ignoring a member that knows the local member by another data directory"
                     : "ignoring a member whose data directory is new or restored; replace that member";
             LOG.atError()
-                    .setMessage(foreign ? "ignoring a member of another founding; see docs/identity.md" : reason)
+                    .setMessage(foreign ? "ignoring a member of another founding; see docs/recovery.md" : reason)
                     .addKeyValue("remote-peer-id", MemberIdentity.hex(theirs.owner()))
                     .addKeyValue("remote-directory-ids", theirs)
                     .addKeyValue("local-directory-ids", content.ids())
