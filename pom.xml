@@ -24,14 +24,8 @@
   <modules>
     <module>proto</module>
     <module>support/testing</module>
-    <module>support/threads</module>
-    <module>support/gotext</module>
-    <module>support/json</module>
-    <module>support/failpoint</module>
-    <module>support/files</module>
+    <module>support/runtime</module>
     <module>support/crypto</module>
-    <module>support/jdk</module>
-    <module>support/dns</module>
     <module>support/virtual</module>
     <module>raft</module>
     <module>wal</module>
@@ -48,6 +42,8 @@
     <module>server/transport</module>
     <module>server/console</module>
     <module>server/member</module>
+    <module>server/storage</module>
+    <module>server/admin</module>
     <module>server/backup</module>
     <module>server/s3</module>
     <module>server/rpc</module>
@@ -173,42 +169,12 @@
       </dependency>
       <dependency>
         <groupId>dev.cairn</groupId>
-        <artifactId>cairn-threads</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.cairn</groupId>
-        <artifactId>cairn-json</artifactId>
+        <artifactId>cairn-runtime</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-crypto</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.cairn</groupId>
-        <artifactId>cairn-jdk</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.cairn</groupId>
-        <artifactId>cairn-dns</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.cairn</groupId>
-        <artifactId>cairn-gotext</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.cairn</groupId>
-        <artifactId>cairn-failpoint</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.cairn</groupId>
-        <artifactId>cairn-files</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -284,6 +250,16 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-member</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-storage</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-admin</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -20,7 +20,12 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-backup</artifactId>
+      <artifactId>cairn-storage</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-admin</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -15,44 +15,15 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-failpoint</artifactId>
+      <artifactId>cairn-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-gotext</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-dns</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-crypto</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-member</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-bbolt</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-peers</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
+      <artifactId>cairn-storage</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-fixtures</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>

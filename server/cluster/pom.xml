@@ -15,15 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-dns</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-json</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-gotext</artifactId>
+      <artifactId>cairn-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
@@ -31,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-backup</artifactId>
+      <artifactId>cairn-storage</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>

@@ -15,11 +15,15 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-json</artifactId>
+      <artifactId>cairn-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-dns</artifactId>
+      <artifactId>cairn-storage</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-admin</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>

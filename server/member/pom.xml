@@ -15,19 +15,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-json</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-gotext</artifactId>
+      <artifactId>cairn-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-crypto</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-threads</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
@@ -36,14 +28,6 @@
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-telemetry</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-failpoint</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-files</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
@@ -93,11 +77,6 @@
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-testing</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -15,15 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-json</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-gotext</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-dns</artifactId>
+      <artifactId>cairn-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
@@ -35,15 +27,11 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-member</artifactId>
+      <artifactId>cairn-telemetry</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-transport</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-threads</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

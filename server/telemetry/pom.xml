@@ -15,11 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-json</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-gotext</artifactId>
+      <artifactId>cairn-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -28,10 +24,6 @@
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-config</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-threads</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

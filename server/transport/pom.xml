@@ -15,11 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-jdk</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-dns</artifactId>
+      <artifactId>cairn-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
@@ -27,19 +23,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-json</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
       <artifactId>cairn-config</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-files</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cairn</groupId>
-      <artifactId>cairn-threads</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>

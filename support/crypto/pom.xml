@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-files</artifactId>
+      <artifactId>cairn-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId>

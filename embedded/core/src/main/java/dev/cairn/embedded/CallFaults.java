@@ -1,6 +1,6 @@
 package dev.cairn.embedded;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.transport.calls.CuttableStreams;
 import dev.cairn.transport.calls.Response;
 import dev.cairn.transport.net.EventLoops;

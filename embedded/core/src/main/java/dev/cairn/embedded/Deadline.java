@@ -2,7 +2,7 @@ package dev.cairn.embedded;
 
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

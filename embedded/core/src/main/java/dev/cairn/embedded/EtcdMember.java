@@ -1,7 +1,5 @@
 package dev.cairn.embedded;
 
-import dev.cairn.backup.recovery.DiskStorage;
-import dev.cairn.backup.recovery.Storage;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.localclient.Connection;
@@ -9,6 +7,8 @@ import dev.cairn.localclient.Endpoint;
 import dev.cairn.localclient.LocalClient;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.server.EtcdServer;
+import dev.cairn.storage.recovery.DiskStorage;
+import dev.cairn.storage.recovery.Storage;
 import dev.cairn.transport.tls.ClientTls;
 import java.io.IOException;
 import java.net.URI;

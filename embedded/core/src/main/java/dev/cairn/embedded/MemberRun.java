@@ -1,9 +1,6 @@
 package dev.cairn.embedded;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.cairn.backup.directory.DataDirectory;
-import dev.cairn.backup.recovery.DiskStorage;
-import dev.cairn.backup.recovery.Storage;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.FileFailures;
@@ -16,6 +13,9 @@ import dev.cairn.peers.PeerRoutes;
 import dev.cairn.server.EtcdServer;
 import dev.cairn.server.ListeningMember;
 import dev.cairn.server.MemberHost;
+import dev.cairn.storage.directory.DataDirectory;
+import dev.cairn.storage.recovery.DiskStorage;
+import dev.cairn.storage.recovery.Storage;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.inprocess.InProcessPort;

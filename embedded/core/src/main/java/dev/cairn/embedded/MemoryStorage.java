@@ -1,9 +1,9 @@
 package dev.cairn.embedded;
 
-import dev.cairn.backup.recovery.Storage;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.storage.recovery.Storage;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalOptions;
 import java.io.IOException;

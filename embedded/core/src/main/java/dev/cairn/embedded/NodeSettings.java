@@ -1,10 +1,5 @@
 package dev.cairn.embedded;
 
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.RevisionBump;
-import dev.cairn.backup.WorkProgress;
-import dev.cairn.backup.directory.RestoredCluster;
-import dev.cairn.backup.directory.RestoredDirectory;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
@@ -12,6 +7,11 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.StartException;
+import dev.cairn.storage.directory.RestoredCluster;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

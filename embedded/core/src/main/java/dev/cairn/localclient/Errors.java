@@ -2,8 +2,8 @@ package dev.cairn.localclient;
 
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.concurrency.ErrorTranslation;

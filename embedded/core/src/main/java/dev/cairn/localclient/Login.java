@@ -1,6 +1,6 @@
 package dev.cairn.localclient;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import java.util.LinkedHashSet;

@@ -12,7 +12,7 @@ import dev.cairn.client.KeyRange;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;

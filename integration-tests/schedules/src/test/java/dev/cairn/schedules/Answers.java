@@ -3,7 +3,7 @@ package dev.cairn.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -2,10 +2,10 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.admin.audit.AuditLog;
+import dev.cairn.admin.audit.AuditRecord;
+import dev.cairn.admin.audit.AuditVerifier;
 import dev.cairn.config.AuditSettings;
-import dev.cairn.member.audit.AuditLog;
-import dev.cairn.member.audit.AuditRecord;
-import dev.cairn.member.audit.AuditVerifier;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.virtual.MemoryDisk;

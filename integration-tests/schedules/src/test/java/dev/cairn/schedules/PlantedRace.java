@@ -94,9 +94,9 @@ enum PlantedRace {
             Scenario.AUDIT,
             48,
             "responses",
-            new Edit(Sources.MEMBER + "audit/AuditLog.java", "scheduled.set(false);", ""),
+            new Edit("server/admin/src/main/java/dev/cairn/admin/audit/AuditLog.java", "scheduled.set(false);", ""),
             new Edit(
-                    Sources.MEMBER + "audit/AuditLog.java",
+                    "server/admin/src/main/java/dev/cairn/admin/audit/AuditLog.java",
                     "more = writeBatch();\n        }",
                     "more = writeBatch(); } scheduled.set(false);")),
     /** A connection that was at its share is not made ready when one of its reads ends. */

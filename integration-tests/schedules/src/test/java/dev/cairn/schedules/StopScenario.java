@@ -1,6 +1,6 @@
 package dev.cairn.schedules;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 
 /** Proposals, reads and requests to the Raft core arrive while the member stops. Each gets exactly one answer. */
 final class StopScenario {

@@ -1,6 +1,6 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.accounting.UsageReport;
+import dev.cairn.admin.accounting.UsageReport;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.QuotaUsage;

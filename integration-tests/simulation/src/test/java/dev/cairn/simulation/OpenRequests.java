@@ -1,7 +1,7 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;

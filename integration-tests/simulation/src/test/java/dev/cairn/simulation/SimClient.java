@@ -2,7 +2,7 @@ package dev.cairn.simulation;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.simulation.plan.Workload;
 import dev.cairn.testing.history.Operation;
 import dev.cairn.testing.history.Request;

@@ -1,12 +1,5 @@
 package dev.cairn.simulation;
 
-import dev.cairn.backup.DatabaseExport;
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.WorkProgress;
-import dev.cairn.backup.directory.RestoredCluster;
-import dev.cairn.backup.directory.RestoredDirectory;
-import dev.cairn.backup.install.IncomingSnapshots;
-import dev.cairn.backup.recovery.Recovery;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
 import dev.cairn.member.RecoveredState;
@@ -25,6 +18,13 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.simulation.plan.Weights;
+import dev.cairn.storage.directory.RestoredCluster;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.install.IncomingSnapshots;
+import dev.cairn.storage.recovery.Recovery;
+import dev.cairn.storage.snapshot.DatabaseExport;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.virtual.PowerCutDisk;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapListener;

@@ -51,13 +51,15 @@ class ModuleBordersTest {
             transport: config http2
             console: transport
             member: wal lease watch auth telemetry
-            backup: member bbolt peers
+            storage: member bbolt peers
+            admin: member
+            backup: storage
             s3: backup
-            rpc: backup transport
-            cluster: backup transport
+            rpc: storage admin transport
+            cluster: storage transport
             v2: rpc cluster
-            server: v2 console
-            proxy: member peers transport
+            server: v2 backup console
+            proxy: peers telemetry transport
             """;
 
     private static final List<String> SUPPORT =
@@ -86,7 +88,7 @@ class ModuleBordersTest {
 
     /**
      * So stores know neither Raft nor RPCs, proxies use ports and metrics without a store, and the simulation runs a
-     * member and its recovery without sockets.
+     * member and its recovery without sockets. Member, storage and cluster know neither admin nor backup.
      */
     @Test
     void shouldUseOnlyLowerModules() {
@@ -218,20 +220,12 @@ class ModuleBordersTest {
     }
 
     @Test
-    void shouldKeepTheProxiesApartFromTheStore() {
+    void shouldKeepTheProxiesApartFromRaft() {
         noClasses()
                 .that()
                 .resideInAPackage("dev.cairn.proxy..")
                 .should()
-                .dependOnClassesThat(resideInAnyPackage(
-                        "dev.cairn.raft..",
-                        "dev.cairn.wal..",
-                        "dev.cairn.mvcc..",
-                        "dev.cairn.lease..",
-                        "dev.cairn.watch..",
-                        "dev.cairn.auth..",
-                        "dev.cairn.member.loop..",
-                        "dev.cairn.member.apply.."))
+                .dependOnClassesThat(resideInAnyPackage("dev.cairn.raft.."))
                 .because("a proxy holds nothing that has to last")
                 .check(CLASSES);
     }

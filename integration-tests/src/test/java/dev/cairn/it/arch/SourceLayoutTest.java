@@ -21,9 +21,12 @@ class SourceLayoutTest {
     private static final int PACKAGE_FILES_MAX = 40;
     private static final Pattern MODULE = Pattern.compile("<module>(.*)</module>");
 
-    /** Start scripts and programs of users name the packages of the first two. The others have no main sources. */
+    /**
+     * Start scripts and programs of users name the packages of the first two. The third has a package for each of its
+     * small subjects. The others have no main sources.
+     */
     private static final Set<String> OTHER_NAMES =
-            Set.of("server/main", "embedded", "deploy", "proto", "integration-tests");
+            Set.of("server/main", "embedded", "support/runtime", "deploy", "integration-tests");
 
     @Test
     void shouldNameFolderArtifactAndPackageAlike() throws IOException {

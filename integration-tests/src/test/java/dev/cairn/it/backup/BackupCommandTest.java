@@ -3,13 +3,13 @@ package dev.cairn.it.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.backup.RevisionBump;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.backup.remote.BackupSource.Founding;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.storage.snapshot.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

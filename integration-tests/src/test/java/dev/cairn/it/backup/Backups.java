@@ -1,6 +1,5 @@
 package dev.cairn.it.backup;
 
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
@@ -8,6 +7,7 @@ import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

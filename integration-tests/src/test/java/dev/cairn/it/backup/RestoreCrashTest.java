@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.backup.DatabaseWriter;
-import dev.cairn.backup.TableSource;
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.mvccpb.KeyValue;
+import dev.cairn.storage.snapshot.DatabaseWriter;
+import dev.cairn.storage.snapshot.TableSource;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

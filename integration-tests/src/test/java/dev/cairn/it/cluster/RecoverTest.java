@@ -2,12 +2,12 @@ package dev.cairn.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.backup.RevisionBump;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.storage.snapshot.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.admin.audit.AuditVerifier;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.member.audit.AuditVerifier;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.RevisionBump;
+import dev.cairn.storage.snapshot.RevisionBump;
 import java.time.Instant;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

@@ -1,14 +1,14 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.TableSource;
-import dev.cairn.backup.WorkProgress;
-import dev.cairn.backup.directory.RestoredDirectory;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.backup.remote.SnapshotDownload;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.config.ConfigException;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.TableSource;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

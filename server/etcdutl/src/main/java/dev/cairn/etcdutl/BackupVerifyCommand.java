@@ -1,18 +1,18 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.RevisionBump;
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.check.DatabaseCheck;
-import dev.cairn.backup.check.Findings;
-import dev.cairn.backup.directory.RestoredCluster;
-import dev.cairn.backup.directory.RestoredDirectory;
 import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.files.Directories;
 import dev.cairn.json.JsonWriter;
+import dev.cairn.storage.check.DatabaseCheck;
+import dev.cairn.storage.check.Findings;
+import dev.cairn.storage.directory.RestoredCluster;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;

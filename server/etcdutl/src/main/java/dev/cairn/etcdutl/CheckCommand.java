@@ -1,9 +1,9 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.check.DatabaseCheck;
-import dev.cairn.backup.check.Findings;
-import dev.cairn.backup.check.MemberCheck;
-import dev.cairn.backup.directory.StoppedMember;
+import dev.cairn.storage.check.DatabaseCheck;
+import dev.cairn.storage.check.Findings;
+import dev.cairn.storage.check.MemberCheck;
+import dev.cairn.storage.directory.StoppedMember;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;

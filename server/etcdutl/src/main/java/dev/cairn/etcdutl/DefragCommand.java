@@ -1,10 +1,10 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.DatabaseWriter;
-import dev.cairn.backup.directory.StoppedMember;
 import dev.cairn.member.defragment.Defragmentation;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.DatabaseWriter;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

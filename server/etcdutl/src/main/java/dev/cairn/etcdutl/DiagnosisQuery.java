@@ -1,11 +1,11 @@
 package dev.cairn.etcdutl;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.admin.diagnosis.Doctor;
+import dev.cairn.admin.diagnosis.FindingKind;
+import dev.cairn.admin.diagnosis.Texts;
+import dev.cairn.admin.diagnosis.Views;
 import dev.cairn.config.ConfigException;
-import dev.cairn.member.diagnosis.Doctor;
-import dev.cairn.member.diagnosis.FindingKind;
-import dev.cairn.member.diagnosis.Texts;
-import dev.cairn.member.diagnosis.Views;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.cairnpb.Finding;

@@ -1,9 +1,9 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.admin.diagnosis.DiagnosisText;
+import dev.cairn.admin.diagnosis.Texts;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.member.diagnosis.DiagnosisText;
-import dev.cairn.member.diagnosis.Texts;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.MemberOverview;

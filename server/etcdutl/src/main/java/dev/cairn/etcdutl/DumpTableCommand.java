@@ -1,12 +1,12 @@
 package dev.cairn.etcdutl;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.backup.directory.StoppedMember;
 import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.storage.directory.StoppedMember;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;

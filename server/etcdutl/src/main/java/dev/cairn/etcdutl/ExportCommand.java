@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.directory.EtcdExport;
 import dev.cairn.member.version.ServerVersion;
+import dev.cairn.storage.directory.EtcdExport;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Optional;

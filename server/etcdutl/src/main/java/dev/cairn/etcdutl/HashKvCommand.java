@@ -1,12 +1,12 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.DatabaseHash;
-import dev.cairn.backup.directory.StoppedMember;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.snapshot.DatabaseHash;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,8 @@ final class HashKvCommand implements Callable<Integer> {
         try {
             hash = Files.isDirectory(place) ? ofDirectory() : ofFile(place);
         } catch (KvException e) {
-            throw new CommandException(EtcdError.of(e).message().replace("etcdserver: ", ""), CommandException.FAILURE);
+            throw new CommandException(
+                    EtcdErrors.of(e).message().replace("etcdserver: ", ""), CommandException.FAILURE);
         }
         PrintWriter out = spec.commandLine().getOut();
         String digest = Integer.toUnsignedString(hash.hash());

@@ -1,14 +1,14 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.CompactedHistory;
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.TableSource;
-import dev.cairn.backup.WorkProgress;
-import dev.cairn.backup.archive.Link;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.directory.RestoredDirectory;
 import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.snapshot.CompactedHistory;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.TableSource;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

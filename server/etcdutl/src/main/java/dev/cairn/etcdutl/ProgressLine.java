@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.DatabaseExport;
-import dev.cairn.backup.WorkProgress;
+import dev.cairn.storage.snapshot.DatabaseExport;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 

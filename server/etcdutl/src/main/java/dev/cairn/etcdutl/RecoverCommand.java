@@ -2,16 +2,16 @@ package dev.cairn.etcdutl;
 
 import static dev.cairn.etcdutl.RecoveryReport.quote;
 
-import dev.cairn.backup.RevisionBump;
-import dev.cairn.backup.directory.StoppedMember;
-import dev.cairn.backup.quorum.Examination;
-import dev.cairn.backup.quorum.FileExchange;
-import dev.cairn.backup.quorum.QuorumRecovery;
-import dev.cairn.backup.quorum.RecoveryPlan;
-import dev.cairn.backup.quorum.Survivor;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.member.membership.Member;
+import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.quorum.Examination;
+import dev.cairn.storage.quorum.FileExchange;
+import dev.cairn.storage.quorum.QuorumRecovery;
+import dev.cairn.storage.quorum.RecoveryPlan;
+import dev.cairn.storage.quorum.Survivor;
+import dev.cairn.storage.snapshot.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

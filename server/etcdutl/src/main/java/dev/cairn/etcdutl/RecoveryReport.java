@@ -2,15 +2,15 @@ package dev.cairn.etcdutl;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.cairn.backup.quorum.QuorumRecovery;
-import dev.cairn.backup.quorum.RecoveryPlan;
-import dev.cairn.backup.quorum.Survivor;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.storage.quorum.QuorumRecovery;
+import dev.cairn.storage.quorum.RecoveryPlan;
+import dev.cairn.storage.quorum.Survivor;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;

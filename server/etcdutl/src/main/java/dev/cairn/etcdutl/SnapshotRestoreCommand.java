@@ -1,18 +1,18 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.RevisionBump;
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Link;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.directory.RestoredCluster;
-import dev.cairn.backup.directory.RestoredDirectory;
 import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.backup.remote.SnapshotDownload;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.config.ConfigException;
 import dev.cairn.dns.SystemNames;
+import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.RestoredCluster;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

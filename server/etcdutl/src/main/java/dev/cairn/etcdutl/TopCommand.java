@@ -1,8 +1,8 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.admin.accounting.UsageReport;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.member.accounting.UsageReport;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.UsageRequest;

@@ -1,17 +1,17 @@
 package dev.cairn.server;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.admin.diagnosis.DiagnosisText;
 import dev.cairn.config.ConsoleMode;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.console.ConsoleHandler;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
-import dev.cairn.member.diagnosis.DiagnosisText;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.RangeRequest;

@@ -1,6 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.backup.SnapshotStreams;
 import dev.cairn.cluster.peer.MemberPromotion;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
@@ -31,6 +30,7 @@ import dev.cairn.rpc.concurrency.ElectionService;
 import dev.cairn.rpc.concurrency.LocalCalls;
 import dev.cairn.rpc.concurrency.LockService;
 import dev.cairn.rpc.concurrency.Renewals;
+import dev.cairn.storage.snapshot.SnapshotStreams;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.tracing.Tracing;
 import io.grpc.ServerInterceptor;

@@ -2,8 +2,8 @@ package dev.cairn.server;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.ProcessLimits;
-import dev.cairn.member.diagnosis.SharedResult;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.thread.SharedResult;
 import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.telemetry.metrics.ProcessMetrics;
 import dev.cairn.telemetry.metrics.ProcessorWait;

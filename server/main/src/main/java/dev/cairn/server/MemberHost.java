@@ -1,9 +1,9 @@
 package dev.cairn.server;
 
-import dev.cairn.backup.recovery.DiskStorage;
-import dev.cairn.backup.recovery.Storage;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.peers.PeerRoutes;
+import dev.cairn.storage.recovery.DiskStorage;
+import dev.cairn.storage.recovery.Storage;
 import dev.cairn.transport.net.EventLoops;
 import io.grpc.ServerInterceptor;
 import java.util.List;

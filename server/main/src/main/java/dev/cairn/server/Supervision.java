@@ -2,7 +2,6 @@ package dev.cairn.server;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.cairn.backup.directory.DataDirectory;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerPort;
 import dev.cairn.cluster.peer.PeerRepairs;
@@ -12,6 +11,7 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.Supervisor;
 import dev.cairn.peers.PeerRoutes;
+import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.metrics.RepairMetrics;
 import dev.cairn.transport.http.HttpResponse;

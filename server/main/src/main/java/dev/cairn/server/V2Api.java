@@ -1,12 +1,12 @@
 package dev.cairn.server;
 
+import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.Proposer;
-import dev.cairn.member.audit.AuditLog;
 import dev.cairn.member.thread.FairReads;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cairn.auth.Operation;
 import dev.cairn.auth.password.PasswordHasher;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.authpb.UserAddOptions;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;

@@ -1,6 +1,6 @@
 /**
  * The subcommands {@code etcd gateway} and {@code etcd grpc-proxy}. The module depends on {@code server/transport}
- * and {@code server/member} and uses their client port, TLS, name resolution, HTTP pages, metrics and logging. The
+ * and {@code server/telemetry} and uses their client port, TLS, name resolution, HTTP pages, metrics and logging. The
  * server does not depend on this module; it finds subcommands with the service loader. Nothing here uses a store, a log
  * or Raft.
  *

@@ -1,22 +1,23 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.admin.accounting.KeyExplorer;
+import dev.cairn.admin.accounting.UsageReport;
+import dev.cairn.admin.audit.RecentAudit;
+import dev.cairn.admin.diagnosis.Timeline;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.accounting.KeyExplorer;
-import dev.cairn.member.accounting.UsageReport;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
-import dev.cairn.member.audit.RecentAudit;
-import dev.cairn.member.diagnosis.Timeline;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.AuditTailRequest;
 import dev.cairn.proto.cairnpb.AuditTailResponse;
@@ -197,7 +198,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                     then.accept(result);
                 }
             } catch (KvException e) {
-                Calls.refuse(call, EtcdError.of(e));
+                Calls.refuse(call, EtcdErrors.of(e));
             }
         });
         member.access()

@@ -1,10 +1,10 @@
 package dev.cairn.rpc;
 
+import dev.cairn.admin.audit.AuditLog;
+import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Revocation;
-import dev.cairn.member.audit.AuditLog;
-import dev.cairn.member.audit.AuditRecord;
 import dev.cairn.transport.gateway.HttpOrigin;
 import dev.cairn.transport.net.ListenAddress;
 import io.grpc.Context;

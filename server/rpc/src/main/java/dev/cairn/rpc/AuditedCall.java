@@ -1,14 +1,14 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.Message;
+import dev.cairn.admin.audit.AuditLog;
+import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Revocation;
-import dev.cairn.member.audit.AuditLog;
-import dev.cairn.member.audit.AuditRecord;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.transport.gateway.HttpOrigin;
 import io.grpc.Context;

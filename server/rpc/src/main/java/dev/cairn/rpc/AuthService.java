@@ -6,7 +6,7 @@ import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.auth.password.PasswordRequests;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.proto.etcdserverpb.AuthDisableRequest;
@@ -194,7 +194,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             try {
                 work.run();
             } catch (AuthException e) {
-                Calls.refuse(call, EtcdError.of(e.error()));
+                Calls.refuse(call, EtcdErrors.of(e.error()));
             }
         });
         Calls.runOn(passwords, call, inContext);

@@ -1,10 +1,10 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.MessageLite;
+import dev.cairn.admin.diagnosis.ClientTable.Client;
+import dev.cairn.admin.diagnosis.ClientTable.Kind;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.member.api.RequestText;
-import dev.cairn.member.diagnosis.ClientTable.Client;
-import dev.cairn.member.diagnosis.ClientTable.Kind;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RequestOp;

@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.threads.OutOfMemory;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;

@@ -1,6 +1,6 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.telemetry.metrics.Counter;
 import dev.cairn.telemetry.metrics.Family;
 import io.grpc.Metadata;

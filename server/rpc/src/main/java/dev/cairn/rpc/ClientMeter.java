@@ -1,13 +1,13 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.MessageLite;
+import dev.cairn.admin.diagnosis.ClientTable;
+import dev.cairn.admin.diagnosis.ClientTable.Client;
+import dev.cairn.admin.diagnosis.ClientTable.Kind;
+import dev.cairn.admin.diagnosis.CostlyCall;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.api.EtcdError;
-import dev.cairn.member.diagnosis.ClientTable;
-import dev.cairn.member.diagnosis.ClientTable.Client;
-import dev.cairn.member.diagnosis.ClientTable.Kind;
-import dev.cairn.member.diagnosis.CostlyCall;
 import dev.cairn.mvcc.KeyText;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;

@@ -1,18 +1,18 @@
 package dev.cairn.rpc;
 
+import dev.cairn.admin.diagnosis.ClientLoads;
+import dev.cairn.admin.diagnosis.Doctor;
+import dev.cairn.admin.diagnosis.EventLog;
+import dev.cairn.admin.diagnosis.LargestPrefixes;
+import dev.cairn.admin.diagnosis.Texts;
+import dev.cairn.admin.diagnosis.Timeline;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberReports;
-import dev.cairn.member.diagnosis.ClientLoads;
-import dev.cairn.member.diagnosis.Doctor;
-import dev.cairn.member.diagnosis.EventLog;
-import dev.cairn.member.diagnosis.LargestPrefixes;
-import dev.cairn.member.diagnosis.SharedResult;
-import dev.cairn.member.diagnosis.Texts;
-import dev.cairn.member.diagnosis.Timeline;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.thread.SharedResult;
 import dev.cairn.proto.cairnpb.ClientsResponse;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.cairnpb.Diagnosis.Detail;

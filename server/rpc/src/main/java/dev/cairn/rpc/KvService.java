@@ -6,7 +6,7 @@ import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.DeferredResponse;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.api.ReadGate;
@@ -16,6 +16,7 @@ import dev.cairn.member.thread.FairReads;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -128,7 +129,7 @@ public final class KvService {
                     Calls.refuse(call, answer.tooLong());
                 }
             } catch (KvException e) {
-                Calls.refuse(call, EtcdError.of(e));
+                Calls.refuse(call, EtcdErrors.of(e));
             }
         };
         whenReadable(
@@ -192,7 +193,7 @@ public final class KvService {
             try {
                 stream.start(store.rangeStream(request, KEPT_BYTES_MAX), () -> access.isStale(who));
             } catch (KvException e) {
-                Calls.refuse(call, EtcdError.of(e));
+                Calls.refuse(call, EtcdErrors.of(e));
             }
         };
         whenReadable(
@@ -239,7 +240,7 @@ public final class KvService {
                             who,
                             withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice, DeferredResponse::of)));
                 } catch (KvException e) {
-                    Calls.refuse(call, EtcdError.of(e));
+                    Calls.refuse(call, EtcdErrors.of(e));
                 } catch (StatusRuntimeException e) {
                     Calls.refuse(call, e);
                 }

@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.transport.calls.CuttableStreams;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

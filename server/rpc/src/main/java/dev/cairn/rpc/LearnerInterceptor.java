@@ -1,8 +1,8 @@
 package dev.cairn.rpc;
 
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;

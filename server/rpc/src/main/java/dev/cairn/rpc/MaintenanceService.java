@@ -1,9 +1,7 @@
 package dev.cairn.rpc;
 
-import dev.cairn.backup.SnapshotStreams;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
-import dev.cairn.member.api.EtcdVersion;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ResponseHeaders;
@@ -16,6 +14,8 @@ import dev.cairn.member.version.Downgrades;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.EtcdVersion;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmResponse;
@@ -37,6 +37,7 @@ import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
+import dev.cairn.storage.snapshot.SnapshotStreams;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -192,7 +193,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                                 .setHashRevision(hash.hashRevision())
                                 .build());
             } catch (KvException e) {
-                Calls.refuse(call, EtcdError.of(e));
+                Calls.refuse(call, EtcdErrors.of(e));
             }
         });
     }

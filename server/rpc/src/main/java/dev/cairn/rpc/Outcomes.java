@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.mvcc.accounting.QuotaCheck;
+import dev.cairn.proto.EtcdError;
 import io.grpc.Status;
 
 /** What the status of a call says about its effect. Stateless. */

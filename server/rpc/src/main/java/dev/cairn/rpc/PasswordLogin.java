@@ -7,9 +7,10 @@ import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.password.PasswordVerifier;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthenticateResponse;
 import dev.cairn.proto.etcdserverpb.InternalAuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -89,7 +90,7 @@ public final class PasswordLogin {
             try {
                 stored = now.passwordOf(name);
             } catch (AuthException e) {
-                refuse(EtcdError.of(e.error()));
+                refuse(EtcdErrors.of(e.error()));
                 return;
             }
             verifier.verify(stored, password, now.revision()).whenComplete((right, failure) -> {
@@ -139,7 +140,7 @@ public final class PasswordLogin {
                 String token = tokens.finish(applied.getToken(), name, checkedRevision);
                 completion.complete(applied.toBuilder().setToken(token).build());
             } catch (AuthException e) {
-                completion.fail(EtcdError.of(e.error()));
+                completion.fail(EtcdErrors.of(e.error()));
             }
         }
     }

@@ -1,11 +1,12 @@
 package dev.cairn.rpc;
 
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeReader;
 import dev.cairn.mvcc.range.RangeResult;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.function.BooleanSupplier;
@@ -80,7 +81,7 @@ final class RangeStreamCall {
                 }
             } catch (KvException e) {
                 ended = true;
-                Calls.refuse(call, EtcdError.of(e));
+                Calls.refuse(call, EtcdErrors.of(e));
             }
         }
     }

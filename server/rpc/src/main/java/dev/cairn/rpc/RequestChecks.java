@@ -1,8 +1,8 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.mvcc.KeyRange;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;

@@ -2,8 +2,8 @@ package dev.cairn.rpc;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.telemetry.tracing.CallTrace;
 import dev.cairn.telemetry.tracing.Tracing;

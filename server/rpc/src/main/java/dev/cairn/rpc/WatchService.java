@@ -1,13 +1,13 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
-import dev.cairn.member.diagnosis.ClientTable;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;

@@ -2,7 +2,7 @@ package dev.cairn.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import io.grpc.Status;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

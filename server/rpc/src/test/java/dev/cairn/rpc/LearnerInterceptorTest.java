@@ -3,8 +3,8 @@ package dev.cairn.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.FakeStatus;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.FakeStatus;
 import dev.cairn.member.api.RequestText;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.InternalAuthenticateRequest;

@@ -1,11 +1,11 @@
 package dev.cairn.backup.archive;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.backup.TableSource;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.storage.snapshot.TableSource;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Comparator;

@@ -1,5 +1,6 @@
 package dev.cairn.backup.archive;
 
+import dev.cairn.storage.directory.Link;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -81,12 +82,7 @@ public final class BackupDirectory {
 
     /** The directory of a founding within a backup directory. */
     public static BackupDirectory of(Path top, long cluster, long founding) {
-        return named(top, name(cluster, founding));
-    }
-
-    /** The name of the directory of a founding. */
-    public static String name(long cluster, long founding) {
-        return hex(cluster) + '-' + hex(founding);
+        return named(top, Link.directoryOf(cluster, founding));
     }
 
     /** The directory of this name within a backup directory. */

@@ -1,5 +1,6 @@
 package dev.cairn.backup.archive;
 
+import dev.cairn.storage.directory.Link;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,6 @@
 package dev.cairn.backup.archive;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.backup.AddedPairs;
-import dev.cairn.backup.AddedPairs.Preference;
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.TableSource;
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.mvcc.Revision;
@@ -15,6 +10,11 @@ import dev.cairn.mvcc.format.KeyValueFields;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.mvcc.snapshot.Settings;
 import dev.cairn.proto.leasepb.Lease;
+import dev.cairn.storage.snapshot.AddedPairs;
+import dev.cairn.storage.snapshot.AddedPairs.Preference;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.TableSource;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;

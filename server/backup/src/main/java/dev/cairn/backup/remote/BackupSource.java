@@ -1,7 +1,5 @@
 package dev.cairn.backup.remote;
 
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.ArchiveEnd;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
@@ -10,12 +8,14 @@ import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Conflict;
 import dev.cairn.backup.archive.Coverage;
-import dev.cairn.backup.archive.Link;
 import dev.cairn.backup.archive.NewestState;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.files.FileFailures;
+import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

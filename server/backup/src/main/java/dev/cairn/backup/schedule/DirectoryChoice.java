@@ -1,7 +1,7 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Link;
+import dev.cairn.storage.directory.Link;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
     }
 
     private Link linkTo(long other) {
-        return Link.continues(BackupDirectory.name(cluster, other));
+        return Link.continues(Link.directoryOf(cluster, other));
     }
 
     /** Records in the directory which others it follows. May block, so not on the thread that calls {@link #update}. */
@@ -94,6 +94,6 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
 
     /** The directory in which earlier releases kept the backups of all foundings with this cluster ID. */
     BackupDirectory unlabelled() {
-        return BackupDirectory.named(top, BackupDirectory.hex(cluster));
+        return BackupDirectory.named(top, Link.directoryOf(cluster));
     }
 }

@@ -1,10 +1,10 @@
 package dev.cairn.backup.schedule;
 
-import dev.cairn.backup.DatabaseExport;
-import dev.cairn.backup.DatabaseFile;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.storage.snapshot.DatabaseExport;
+import dev.cairn.storage.snapshot.DatabaseFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,6 @@ package dev.cairn.backup.schedule;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Catalog;
-import dev.cairn.backup.archive.Link;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.ServerConfig;
@@ -14,6 +13,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.storage.directory.Link;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -156,7 +156,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
      *     backups are then in the directory that is named by the cluster ID alone.
      */
     public static @Nullable Link openLink(Path log, long cluster, boolean upgraded) {
-        Link link = upgraded ? Link.continues(BackupDirectory.hex(cluster)) : null;
+        Link link = upgraded ? Link.continues(Link.directoryOf(cluster)) : null;
         try {
             Link stored = Link.load(log);
             if (stored != null) {

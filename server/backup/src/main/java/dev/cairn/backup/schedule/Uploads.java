@@ -1,7 +1,5 @@
 package dev.cairn.backup.schedule;
 
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
@@ -9,12 +7,14 @@ import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Conflict;
 import dev.cairn.backup.archive.Group;
-import dev.cairn.backup.archive.Link;
 import dev.cairn.backup.archive.SegmentReader;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.remote.BackupBucket.Listing;
 import dev.cairn.config.UploadSettings;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.telemetry.metrics.UploadMetrics;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;

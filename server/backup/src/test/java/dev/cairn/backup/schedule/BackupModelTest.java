@@ -2,14 +2,9 @@ package dev.cairn.backup.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.backup.CompactedHistory;
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.RevisionBump;
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Coverage;
-import dev.cairn.backup.archive.Link;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupBucket;
@@ -21,6 +16,11 @@ import dev.cairn.files.Directories;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.Table;
 import dev.cairn.proto.mvccpb.KeyValue;
+import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.snapshot.CompactedHistory;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.testing.Seed;

@@ -3,14 +3,14 @@ package dev.cairn.backup.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Link;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,6 @@ package dev.cairn.backup.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.backup.WorkProgress;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
@@ -15,6 +14,7 @@ import dev.cairn.config.BucketUrl;
 import dev.cairn.config.UploadSettings;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.metrics.UploadMetrics;

@@ -1,9 +1,5 @@
 package dev.cairn.cluster.bootstrap;
 
-import dev.cairn.backup.directory.DataDirectory;
-import dev.cairn.backup.recovery.Recovery;
-import dev.cairn.backup.recovery.Storage;
-import dev.cairn.backup.scrub.LastRun;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.FileFailures;
@@ -16,6 +12,10 @@ import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.storage.directory.DataDirectory;
+import dev.cairn.storage.recovery.Recovery;
+import dev.cairn.storage.recovery.Storage;
+import dev.cairn.storage.scrub.LastRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;

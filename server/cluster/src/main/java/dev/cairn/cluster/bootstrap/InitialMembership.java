@@ -1,7 +1,5 @@
 package dev.cairn.cluster.bootstrap;
 
-import dev.cairn.backup.directory.AdvertisedUrls;
-import dev.cairn.backup.directory.PeerUrlComparison;
 import dev.cairn.cluster.discovery.Registry;
 import dev.cairn.cluster.discovery.SrvDiscovery;
 import dev.cairn.cluster.discovery.V2Registry;
@@ -18,6 +16,8 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.EmptiedDirectoryException;
 import dev.cairn.member.version.ServerVersion;
+import dev.cairn.storage.directory.AdvertisedUrls;
+import dev.cairn.storage.directory.PeerUrlComparison;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package dev.cairn.cluster.peer;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.peers.PeerClient;
+import dev.cairn.proto.EtcdError;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

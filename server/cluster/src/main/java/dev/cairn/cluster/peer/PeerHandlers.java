@@ -1,7 +1,6 @@
 package dev.cairn.cluster.peer;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.member.membership.Cluster;
@@ -11,6 +10,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;

@@ -2,11 +2,11 @@ package dev.cairn.cluster.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.member.api.MemberReports;
-import dev.cairn.member.diagnosis.Roster;
-import dev.cairn.member.diagnosis.SharedResult;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.repair.Roster;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.thread.SharedResult;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.MemberReport;

@@ -3,8 +3,6 @@ package dev.cairn.cluster.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.backup.directory.FoundingLog;
-import dev.cairn.backup.recovery.DiskStorage;
 import dev.cairn.cluster.peer.PeerQueries;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
@@ -15,6 +13,8 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
+import dev.cairn.storage.directory.FoundingLog;
+import dev.cairn.storage.recovery.DiskStorage;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.wal.WalMetadata;
 import dev.cairn.wal.WalWriter;

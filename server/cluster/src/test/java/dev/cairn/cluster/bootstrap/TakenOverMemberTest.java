@@ -2,11 +2,6 @@ package dev.cairn.cluster.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.backup.DatabaseFile;
-import dev.cairn.backup.TableSource;
-import dev.cairn.backup.WorkProgress;
-import dev.cairn.backup.directory.EtcdExport;
-import dev.cairn.backup.recovery.DiskStorage;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
@@ -15,6 +10,11 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.raft.message.IdSet;
+import dev.cairn.storage.directory.EtcdExport;
+import dev.cairn.storage.recovery.DiskStorage;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.TableSource;
+import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

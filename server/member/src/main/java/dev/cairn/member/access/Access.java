@@ -13,8 +13,9 @@ import dev.cairn.crypto.Digests;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.IdentityResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
@@ -179,7 +180,7 @@ public final class Access {
             } else if (refusal == AuthError.LEASE_KEYS_UNKNOWN) {
                 attachedKeys.await(caller.executor(), then.after(known -> authorize(caller, authorization, then)));
             } else {
-                then.fail(EtcdError.of(refusal));
+                then.fail(EtcdErrors.of(refusal));
             }
         }));
     }

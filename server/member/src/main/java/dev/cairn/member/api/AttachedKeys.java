@@ -1,6 +1,7 @@
 package dev.cairn.member.api;
 
 import dev.cairn.lease.Lessor;
+import dev.cairn.proto.EtcdError;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 

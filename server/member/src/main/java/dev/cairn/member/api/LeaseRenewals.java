@@ -3,6 +3,7 @@ package dev.cairn.member.api;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.Renewal;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;

@@ -1,5 +1,6 @@
 package dev.cairn.member.api;
 
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
 import org.jspecify.annotations.Nullable;
 

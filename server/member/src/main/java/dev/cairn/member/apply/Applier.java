@@ -9,7 +9,7 @@ import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.DeferredResponse;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.V2Entry;
@@ -17,6 +17,7 @@ import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
@@ -183,12 +184,12 @@ public final class Applier {
                 // Nothing was written, so it must not raise the alarm for all prefixes.
                 room = true;
             } else {
-                error = EtcdError.of(e);
+                error = EtcdErrors.of(e);
             }
         } catch (LeaseException e) {
             error = errorOf(e);
         } catch (AuthException e) {
-            error = EtcdError.of(e.error());
+            error = EtcdErrors.of(e.error());
         }
         store.applied(entry.index(), entry.term());
         if (!room) {

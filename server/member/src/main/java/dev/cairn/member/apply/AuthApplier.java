@@ -7,7 +7,8 @@ import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.member.access.TokenProvider;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthDisableResponse;
 import dev.cairn.proto.etcdserverpb.AuthEnableResponse;
 import dev.cairn.proto.etcdserverpb.AuthRoleAddResponse;
@@ -58,7 +59,7 @@ public final class AuthApplier {
     @Nullable
     EtcdError refusal(InternalRaftRequest request) {
         AuthError refusal = authorizer.onApply(store.snapshot(), request);
-        return refusal == null ? null : EtcdError.of(refusal);
+        return refusal == null ? null : EtcdErrors.of(refusal);
     }
 
     /** Applies an entry of the Auth service. Returns null for any other entry. */

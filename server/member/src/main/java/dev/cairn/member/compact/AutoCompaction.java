@@ -1,9 +1,9 @@
 package dev.cairn.member.compact;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.thread.Duty;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.cairn.member.corruption;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.HashKv;
@@ -355,7 +355,7 @@ public final class CorruptionCheck {
     }
 
     private static String text(KvException refusal) {
-        return EtcdError.of(refusal).message();
+        return EtcdErrors.of(refusal).message();
     }
 
     private static long unsigned(int hash) {

@@ -2,9 +2,9 @@ package dev.cairn.member.loop;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.RequestKind;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.telemetry.metrics.Histogram;
 import dev.cairn.telemetry.metrics.ServerMetrics;

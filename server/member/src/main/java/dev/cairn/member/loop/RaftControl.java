@@ -2,13 +2,13 @@ package dev.cairn.member.loop;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.membership.ChangeListener;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.thread.Mailbox;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.QueueView;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.raft.message.ConfChange;

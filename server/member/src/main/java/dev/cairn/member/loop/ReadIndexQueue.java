@@ -2,10 +2,10 @@ package dev.cairn.member.loop;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.QueueView;
+import dev.cairn.proto.EtcdError;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import java.util.concurrent.TimeUnit;
 
 /** Chooses the error for a request that has timed out, from what happened while it was pending. Thread-safe. */

@@ -1,6 +1,6 @@
 package dev.cairn.member.membership;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import org.jspecify.annotations.Nullable;
 
 /** Receives each configuration change as it is applied. Called on the apply loop; must not block. */

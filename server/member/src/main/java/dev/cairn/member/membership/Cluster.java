@@ -1,9 +1,9 @@
 package dev.cairn.member.membership;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
+import dev.cairn.proto.EtcdError;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;

@@ -1,8 +1,8 @@
 package dev.cairn.member.membership;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.proto.EtcdError;
 
 /** Transfers leadership to a given member, with etcd's checks. Thread-safe; never blocks. */
 public final class LeadershipTransfer {

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.raft.PeerProgress;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.raft.message.ConfChangeType;

@@ -2,10 +2,10 @@ package dev.cairn.member.version;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.membershippb.DowngradeInfoSetRequest;
 import java.util.function.Consumer;

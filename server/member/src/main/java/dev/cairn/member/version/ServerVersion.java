@@ -1,6 +1,6 @@
 package dev.cairn.member.version;
 
-import dev.cairn.member.api.EtcdVersion;
+import dev.cairn.proto.EtcdVersion;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -9,7 +9,7 @@ import static dev.cairn.member.apply.ApplyFixture.revoke;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.auth.AuthInfo;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AuthDisableRequest;
 import dev.cairn.proto.etcdserverpb.AuthDisableResponse;

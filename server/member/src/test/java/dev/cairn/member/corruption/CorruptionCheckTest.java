@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.corruption.PeerHashes.Failure;
 import dev.cairn.member.corruption.PeerHashes.Response;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.proto.EtcdError;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

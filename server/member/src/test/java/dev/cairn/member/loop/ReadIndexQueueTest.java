@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.proto.EtcdError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

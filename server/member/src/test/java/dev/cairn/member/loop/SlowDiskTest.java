@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.Entry;

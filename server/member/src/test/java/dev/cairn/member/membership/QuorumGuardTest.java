@@ -2,7 +2,7 @@ package dev.cairn.member.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -3,11 +3,11 @@ package dev.cairn.member.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
 import dev.cairn.member.api.FakeStatus;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.EtcdError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

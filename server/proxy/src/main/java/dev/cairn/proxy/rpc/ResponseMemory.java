@@ -1,6 +1,6 @@
 package dev.cairn.proxy.rpc;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

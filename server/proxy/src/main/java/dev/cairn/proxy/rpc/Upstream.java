@@ -1,7 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import dev.cairn.config.ConfigException;
-import dev.cairn.member.api.EtcdVersion;
+import dev.cairn.proto.EtcdVersion;
 import dev.cairn.transport.net.EndpointResolver;
 import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.tls.UpstreamTls;

@@ -2,7 +2,7 @@ package dev.cairn.rpc.concurrency;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;

@@ -8,7 +8,7 @@ import static dev.cairn.rpc.concurrency.FakeCalls.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.proto.v3electionpb.LeaderResponse;
 import io.grpc.Status;

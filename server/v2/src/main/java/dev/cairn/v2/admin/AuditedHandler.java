@@ -1,8 +1,8 @@
 package dev.cairn.v2.admin;
 
+import dev.cairn.admin.audit.AuditLog;
+import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
-import dev.cairn.member.audit.AuditLog;
-import dev.cairn.member.audit.AuditRecord;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;

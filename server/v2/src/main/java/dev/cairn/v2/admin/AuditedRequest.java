@@ -1,10 +1,10 @@
 package dev.cairn.v2.admin;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.config.ConfigException;
-import dev.cairn.member.audit.AuditRecord;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;

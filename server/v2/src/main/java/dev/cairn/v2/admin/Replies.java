@@ -1,7 +1,7 @@
 package dev.cairn.v2.admin;
 
 import dev.cairn.json.JsonWriter;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
 import java.nio.charset.StandardCharsets;

@@ -3,9 +3,10 @@ package dev.cairn.v2.admin;
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdError;
+import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.transport.http.HttpResponse;
 import java.util.Iterator;
@@ -70,7 +71,7 @@ final class UserChanges {
             Plan plan = planner.plan(view());
             next(who, plan.changes().iterator(), plan.response(), response);
         } catch (AuthException e) {
-            response.complete(responseTo(EtcdError.of(e.error())));
+            response.complete(responseTo(EtcdErrors.of(e.error())));
         } catch (RuntimeException e) {
             response.completeExceptionally(e);
         }

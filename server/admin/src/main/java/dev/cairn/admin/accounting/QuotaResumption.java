@@ -1,0 +1,144 @@
+package dev.cairn.admin.accounting;
+
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.mvcc.accounting.PrefixQuotas;
+import dev.cairn.mvcc.accounting.QuotaRules;
+import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Puts the quotas of a restored snapshot in force. The leader proposes them like new ones, once all members support
+ * that. So they hold from the same entry on every member, and for no entry that an etcd has applied.
+ *
+ * <p>In the same way it gives margins to quotas that were set without one, once the last member has been upgraded.
+ *
+ * <p>{@link #doWork} is confined to the housekeeping thread. At most one round of proposals is in flight.
+ */
+public final class QuotaResumption {
+    private static final Logger LOG = LoggerFactory.getLogger(QuotaResumption.class);
+
+    /** How long a starting member keeps its clients waiting for the quotas. */
+    static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final PrefixQuotas quotas;
+    private final Cluster cluster;
+    private final BooleanSupplier leading;
+    private final Support resumes;
+    private final ReadGate reads;
+    private final Proposer proposer;
+    private final CompletableFuture<Void> waited = new CompletableFuture<>();
+
+    /** The read and the proposals of the current round. */
+    private final AtomicInteger inFlight = new AtomicInteger();
+
+    private volatile boolean awaited;
+    private boolean waiting;
+    private long sinceNanos;
+
+    /** What the other members can do. */
+    public interface Support {
+        /** Whether the member is connected and can put suspended quotas in force, if asked extended ones too. */
+        boolean test(long member, boolean extended);
+    }
+
+    public QuotaResumption(
+            PrefixQuotas quotas,
+            Cluster cluster,
+            BooleanSupplier leading,
+            Support resumes,
+            ReadGate reads,
+            Proposer proposer) {
+        this.quotas = quotas;
+        this.cluster = cluster;
+        this.leading = leading;
+        this.resumes = resumes;
+        this.reads = reads;
+        this.proposer = proposer;
+    }
+
+    /** Completes when no quota is suspended, or after five seconds. Any thread, once the member is published. */
+    public CompletableFuture<Void> await() {
+        if (quotas.suspended().isEmpty()) {
+            waited.complete(null);
+        }
+        awaited = true;
+        return waited;
+    }
+
+    public int doWork(long nowNanos) {
+        if (!awaited) {
+            return 0;
+        }
+        if (quotas.suspended().isEmpty()) {
+            waited.complete(null);
+            addMargins();
+            return 0;
+        }
+        boolean extended = quotas.suspended().stream().anyMatch(QuotaRules::isExtended);
+        if (!waiting) {
+            waiting = true;
+            sinceNanos = nowNanos;
+        }
+        if (nowNanos - sinceNanos >= WAIT_NANOS && waited.complete(null)) {
+            LOG.atWarn()
+                    .setMessage("prefix quotas of a snapshot are suspended until all members respond and support them")
+                    .addKeyValue("quotas", quotas.suspended().size())
+                    .addKeyValue("waiting-for", missing(extended))
+                    .log();
+        }
+        if (leading.getAsBoolean() && missing(extended).isEmpty() && inFlight.compareAndSet(0, 1)) {
+            // An earlier leader may have resumed a quota, and an operator changed it since.
+            reads.await(Completion.of(index -> propose(), error -> inFlight.decrementAndGet()));
+        }
+        // Not reported as work: after a refused proposal, the thread must not try again at once.
+        return 0;
+    }
+
+    private void addMargins() {
+        if (leading.getAsBoolean()
+                && quotas.list().stream().anyMatch(usage -> QuotaRules.lacksMargin(usage.getQuota()))
+                && missing(true).isEmpty()
+                && inFlight.compareAndSet(0, 1)) {
+            LOG.info("giving margins to prefix quotas, because all members support them");
+            propose(QuotaEntry.addingMargins());
+        }
+    }
+
+    private List<String> missing(boolean extended) {
+        return cluster.view().members().stream()
+                .map(Member::id)
+                .filter(id -> id != cluster.identity().memberId() && !resumes.test(id, extended))
+                .map(Long::toHexString)
+                .toList();
+    }
+
+    private void propose() {
+        List<PrefixQuota> suspended = quotas.suspended();
+        LOG.atInfo()
+                .setMessage("putting the prefix quotas of a snapshot in force")
+                .addKeyValue("quotas", suspended.size())
+                .log();
+        for (PrefixQuota quota : suspended) {
+            inFlight.incrementAndGet();
+            propose(QuotaEntry.of(quota));
+        }
+        inFlight.decrementAndGet();
+    }
+
+    private void propose(InternalRaftRequest.Builder entry) {
+        proposer.propose(
+                entry, Completion.of(applied -> inFlight.decrementAndGet(), error -> inFlight.decrementAndGet()));
+    }
+}

@@ -1,0 +1,68 @@
+package dev.cairn.admin.audit;
+
+import dev.cairn.config.AuditSettings;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Decides which refused calls get a line, and counts the others. Thread-safe.
+ *
+ * <p>A source is a user at a host. It has a credit of {@value #BURST_LINES} lines, and regains one in each interval. So a
+ * flood takes two lines an interval, and does not hide the refusals of others. Beyond {@value #SOURCES_MAX} sources,
+ * further ones share one credit.
+ */
+final class RefusalLimit {
+    /** The call of a line that counts refusals. */
+    static final String COUNTED = "AuditRefusals";
+
+    static final int BURST_LINES = 30;
+    static final int SOURCES_MAX = 32;
+
+    private static final class Credit {
+        int used;
+        long counted;
+    }
+
+    private final Object lock = new Object();
+
+    /** Guarded by the lock. */
+    private final Map<AuditRecord.Client, Credit> sources = new LinkedHashMap<>();
+
+    /** Whether a refused call of the client gets a line. Otherwise it is counted. */
+    boolean admits(AuditRecord.Client client) {
+        String address = client.address();
+        int port = address.lastIndexOf(':');
+        var source = new AuditRecord.Client(
+                client.user(), "", port < 0 ? address : address.substring(0, port), AuditRecord.Client.SERVER.via());
+        synchronized (lock) {
+            boolean fits = sources.size() < SOURCES_MAX || sources.containsKey(source);
+            Credit credit = sources.computeIfAbsent(fits ? source : AuditRecord.Client.SERVER, absent -> new Credit());
+            if (credit.used == BURST_LINES) {
+                credit.counted++;
+                return false;
+            }
+            credit.used++;
+            return true;
+        }
+    }
+
+    /** Ends an interval, and returns the records of what was counted in it. */
+    List<AuditRecord> nextInterval() {
+        List<AuditRecord> counts = new ArrayList<>();
+        synchronized (lock) {
+            sources.forEach((source, credit) -> {
+                if (credit.counted > 0) {
+                    var action = new AuditRecord.Action(
+                            AuditSettings.Kind.ADMIN, COUNTED, List.of(), credit.counted + " calls", 0);
+                    counts.add(AuditRecord.of(source, action, ""));
+                }
+                credit.counted = 0;
+                credit.used--;
+            });
+            sources.values().removeIf(credit -> credit.used == 0);
+        }
+        return counts;
+    }
+}

@@ -1,0 +1,332 @@
+package dev.cairn.admin.diagnosis;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyText;
+import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.cairnpb.ClientLoad;
+import dev.cairn.proto.cairnpb.ClientsResponse;
+import dev.cairn.proto.cairnpb.Tally;
+import dev.cairn.proto.cairnpb.Vitals;
+import dev.cairn.telemetry.metrics.Histogram;
+import io.grpc.Status;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the calls of one member by connection and login. Thread-safe; a call costs one lookup and three atomic
+ * additions.
+ *
+ * <p><b>Bounds.</b> Beyond {@link #CONNECTIONS_MAX} rows, new connections share a row for each host, and beyond
+ * {@link #ROWS_MAX} they share one row. A row without open streams is dropped after a minute without requests.
+ */
+public final class ClientTable {
+    static final int CONNECTIONS_MAX = 4096;
+    static final int ROWS_MAX = CONNECTIONS_MAX + 1024;
+
+    /** Rates are those of the last four to six seconds. */
+    static final Duration TICK = Duration.ofSeconds(2);
+
+    private static final int RATE_TICKS = 2;
+    private static final int IDLE_TICKS_MAX = 30;
+    private static final int TEXT_CHARS_MAX = 80;
+    private static final Key OTHER = new Key("other", 0);
+    private static final Set<String> ETCD_ERRORS =
+            Arrays.stream(EtcdError.values()).map(EtcdError::message).collect(Collectors.toSet());
+
+    /** What a request does. */
+    public enum Kind {
+        READ,
+        WRITE,
+        OTHER
+    }
+
+    /** The counters of a row. The first ones are those of the kinds. */
+    private enum Figure {
+        READS,
+        WRITES,
+        OTHERS,
+        RECEIVED_BYTES,
+        SENT_BYTES,
+        SLOW,
+        ERRORS,
+        WATCHERS,
+        /** The highest start revision since a watcher last ended. */
+        AWAITED_REVISION
+    }
+
+    /** Holds only a hash of the token, which may be long and is secret. */
+    private record Key(Object address, int tokenHash) {}
+
+    private record Counts(long nanos, long[] values) {
+        long of(Figure figure) {
+            return values[figure.ordinal()];
+        }
+
+        long requests() {
+            return of(Figure.READS) + of(Figure.WRITES) + of(Figure.OTHERS);
+        }
+    }
+
+    // Of all clients together, for the timeline.
+    final Histogram readSeconds = Histogram.ofCallSeconds();
+    final Histogram writeSeconds = Histogram.ofCallSeconds();
+    final LongAdder errors = new LongAdder();
+
+    // These also count logins and the calls for leases.
+    final Histogram otherSeconds = Histogram.ofCallSeconds();
+    final Tallies failures = new Tallies();
+    final Tallies rejections = new Tallies();
+    final Tallies costlyCalls = new Tallies();
+
+    private final Map<Key, Client> rows = new ConcurrentHashMap<>();
+    private volatile long tickNanos;
+
+    public ClientTable(long nowNanos) {
+        tickNanos = nowNanos;
+    }
+
+    /** One row. Thread-safe. */
+    public final class Client {
+        private final Key key;
+        private final AtomicLongArray figures = new AtomicLongArray(Figure.values().length);
+        private final Lookback<Counts> past;
+
+        /** Negative once the row is dropped. */
+        private final AtomicInteger streams = new AtomicInteger();
+
+        private volatile String user = "";
+        private volatile @Nullable String userAgent;
+
+        // Confined to the thread of the ticks.
+        private long requestsAtTick;
+        private int idleTicks;
+
+        private Client(Key key) {
+            this.key = key;
+            past = new Lookback<>(RATE_TICKS, counts(tickNanos));
+        }
+
+        public boolean lacksUser() {
+            return user.isEmpty() && !key.equals(OTHER);
+        }
+
+        public void setUser(String name) {
+            if (!name.isEmpty()) {
+                user = printable(name);
+            }
+        }
+
+        public boolean lacksUserAgent() {
+            return userAgent == null && !key.equals(OTHER);
+        }
+
+        public void setUserAgent(String text) {
+            userAgent = printable(text);
+        }
+
+        public void received(Kind kind, long bytes) {
+            figures.incrementAndGet(kind.ordinal());
+            add(Figure.RECEIVED_BYTES, bytes);
+        }
+
+        public void sent(long bytes) {
+            add(Figure.SENT_BYTES, bytes);
+        }
+
+        /** A read or a write has succeeded. */
+        public void served(Kind kind, long nanos) {
+            (kind == Kind.READ ? readSeconds : writeSeconds).observeNanos(nanos);
+        }
+
+        /** A read or a write has failed for a reason of the server's, or its client has given up. */
+        public void failed() {
+            add(Figure.ERRORS, 1);
+            errors.increment();
+        }
+
+        public void wasSlow() {
+            add(Figure.SLOW, 1);
+        }
+
+        /** @param count negative for watchers that have ended */
+        public void addWatchers(int count) {
+            add(Figure.WATCHERS, count);
+            if (count < 0) {
+                figures.set(Figure.AWAITED_REVISION.ordinal(), 0);
+            }
+        }
+
+        public void watchesFrom(long revision) {
+            figures.accumulateAndGet(Figure.AWAITED_REVISION.ordinal(), revision, Math::max);
+        }
+
+        /** Counts after some seconds only, by which time all members have a revision that a client has seen. */
+        private long awaitedRevision() {
+            Counts now = counts(tickNanos);
+            return now.of(Figure.WATCHERS) == 0
+                    ? 0
+                    : Math.min(now.of(Figure.AWAITED_REVISION), past.oldest().of(Figure.AWAITED_REVISION));
+        }
+
+        public void made(CostlyCall call, String what) {
+            costlyCalls.add(call.text, "the last: " + what + ", from " + name());
+        }
+
+        private String name() {
+            return text(key.address()) + (user.isEmpty() ? "" : " as " + user);
+        }
+
+        /** Call once for each {@link ClientTable#open}. */
+        public void closeStream() {
+            streams.decrementAndGet();
+        }
+
+        private void add(Figure figure, long amount) {
+            figures.addAndGet(figure.ordinal(), amount);
+        }
+
+        private Counts counts(long nanos) {
+            long[] values = new long[figures.length()];
+            Arrays.setAll(values, figures::get);
+            return new Counts(nanos, values);
+        }
+
+        /** Returns whether the row is to be dropped. */
+        private boolean tick(long nowNanos) {
+            Counts now = counts(nowNanos);
+            past.add(now);
+            idleTicks = now.requests() == requestsAtTick ? idleTicks + 1 : 0;
+            requestsAtTick = now.requests();
+            return idleTicks >= IDLE_TICKS_MAX && streams.compareAndSet(0, Integer.MIN_VALUE);
+        }
+
+        private ClientLoad load(long member, long nowNanos) {
+            Counts now = counts(nowNanos);
+            Counts before = past.oldest();
+            // A new row counts as old as the others, so that many short connections add up to their true rate.
+            double seconds = Math.max(nowNanos - before.nanos(), RATE_TICKS * TICK.toNanos()) / 1e9;
+            ToDoubleFunction<Figure> rate = figure -> (now.of(figure) - before.of(figure)) / seconds;
+            return ClientLoad.newBuilder()
+                    .setMember(member)
+                    .setAddress(text(key.address()))
+                    .setUser(user)
+                    .setUserAgent(Objects.requireNonNullElse(userAgent, ""))
+                    .setReadsPerSecond(rate.applyAsDouble(Figure.READS))
+                    .setWritesPerSecond(rate.applyAsDouble(Figure.WRITES))
+                    .setRequestsPerSecond((now.requests() - before.requests()) / seconds)
+                    .setReceivedBytesPerSecond(rate.applyAsDouble(Figure.RECEIVED_BYTES))
+                    .setSentBytesPerSecond(rate.applyAsDouble(Figure.SENT_BYTES))
+                    .setWatchers(now.of(Figure.WATCHERS))
+                    .setRequests(now.requests())
+                    .setSlowRequests(now.of(Figure.SLOW))
+                    .setErrors(now.of(Figure.ERRORS))
+                    .build();
+        }
+    }
+
+    /** A login or a call for a lease has succeeded. */
+    public void servedOther(long nanos) {
+        otherSeconds.observeNanos(nanos);
+    }
+
+    /** A call has failed for a reason of the server's. */
+    public void failed(Status status) {
+        count(failures, status);
+    }
+
+    /** A call was refused as its client's mistake. */
+    public void rejected(Status status) {
+        count(rejections, status);
+    }
+
+    private static void count(Tallies tallies, Status status) {
+        String description = Objects.requireNonNullElse(status.getDescription(), "");
+        if (ETCD_ERRORS.contains(description)) {
+            tallies.add(description, "");
+        } else {
+            // Other descriptions may contain keys.
+            tallies.add(status.getCode().name(), description);
+        }
+    }
+
+    /** Adds the connections that wait for a revision beyond the next one of these vitals. */
+    void addFutureWatches(Vitals.Builder vitals) {
+        for (Client client : rows.values()) {
+            long awaited = client.awaitedRevision();
+            if (awaited - 1 > vitals.getRevision()) {
+                Tally.Builder watches = vitals.getFutureWatchesBuilder();
+                watches.setCount(watches.getCount() + 1);
+                if (awaited > vitals.getAwaitedRevision()) {
+                    vitals.setAwaitedRevision(awaited);
+                    watches.setDetail(client.name());
+                }
+            }
+        }
+    }
+
+    /** The row for a call with one response. */
+    public Client of(@Nullable SocketAddress address, @Nullable String token) {
+        Key key = new Key(address == null ? "local" : address, Objects.hashCode(token));
+        Client known = rows.get(key);
+        if (known == null && rows.size() >= CONNECTIONS_MAX) {
+            key = address instanceof InetSocketAddress socket ? new Key(socket.getAddress(), key.tokenHash()) : OTHER;
+            key = rows.size() < ROWS_MAX || rows.containsKey(key) ? key : OTHER;
+        }
+        return known != null ? known : rows.computeIfAbsent(key, Client::new);
+    }
+
+    /** The row for a stream. It stays until {@link Client#closeStream}. */
+    public Client open(@Nullable SocketAddress address, @Nullable String token) {
+        Client client = of(address, token);
+        while (client.streams.incrementAndGet() < 0) {
+            rows.remove(client.key, client);
+            client = of(address, token);
+        }
+        return client;
+    }
+
+    /** One thread calls this every {@link #TICK}. */
+    void tick(long nowNanos) {
+        tickNanos = nowNanos;
+        for (Client client : rows.values()) {
+            if (client.tick(nowNanos)) {
+                rows.remove(client.key, client);
+            }
+        }
+    }
+
+    /** The heaviest connections and users, at most {@code limit} of each. */
+    ClientsResponse report(long member, int limit, long nowNanos) {
+        return ClientLoads.ofMember(
+                rows.values().stream().map(row -> row.load(member, nowNanos)).toList(), limit);
+    }
+
+    private static String text(Object address) {
+        if (address instanceof InetSocketAddress socket) {
+            String host = text(socket.getAddress());
+            return (host.contains(":") ? "[" + host + "]" : host) + ":" + socket.getPort();
+        }
+        if (address instanceof InetAddress host) {
+            return host.getHostAddress();
+        }
+        return address instanceof String name ? name : "unix socket";
+    }
+
+    /** Clients choose these texts, and terminals show them. */
+    private static String printable(String text) {
+        return KeyText.of(ByteString.copyFromUtf8(text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX))));
+    }
+}

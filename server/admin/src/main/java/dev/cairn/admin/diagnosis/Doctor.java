@@ -1,0 +1,125 @@
+package dev.cairn.admin.diagnosis;
+
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.proto.cairnpb.CertificateExpiry;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Diagnosis.Detail;
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.PeerLink;
+import dev.cairn.proto.cairnpb.ReportRequest;
+import dev.cairn.proto.cairnpb.Tally;
+import dev.cairn.proto.cairnpb.UsageResponse;
+import dev.cairn.proto.cairnpb.Vitals;
+import dev.cairn.proto.cairnpb.Window;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Turns the reports of all members into a diagnosis. A pure function: even the time comes from the reports. */
+public final class Doctor {
+    /** What each member is asked for. */
+    public static final ReportRequest REQUEST = ReportRequest.newBuilder()
+            .setVitals(true)
+            .setClients(ClientRules.NAMED_MAX)
+            .build();
+
+    private static final List<String> KINDS =
+            Arrays.stream(FindingKind.values()).map(FindingKind::text).toList();
+
+    private Doctor() {}
+
+    /** Whether a diagnosis of these reports would say which prefixes take the space. */
+    public static boolean needsUsage(List<MemberOverview> rows) {
+        return rows.stream().anyMatch(SpaceRules::runsOut);
+    }
+
+    /**
+     * @param asker the member that has collected the reports
+     * @param usage the largest prefixes; empty if they are not known
+     */
+    public static Diagnosis diagnose(long asker, List<MemberOverview> rows, UsageResponse usage, Detail detail) {
+        // The rules never see what the caller must not, so no text of theirs can reveal it.
+        Examination cluster = new Examination(
+                asker, rows.stream().map(row -> visible(row, detail)).toList());
+        boolean clientsSuffer = SymptomRules.clientsSuffer(cluster);
+        boolean crowded = cluster.highest(Vitals::getFullQueuesCount) + cluster.highest(Vitals::getSlowWatchers) > 0;
+        List<Finding> findings = Stream.of(
+                        SymptomRules.findings(cluster),
+                        NetworkRules.findings(cluster, clientsSuffer),
+                        ResourceRules.findings(cluster, clientsSuffer),
+                        LogRules.findings(cluster),
+                        MemberRules.findings(cluster),
+                        SpaceRules.findings(
+                                cluster, detail == Detail.ROOT ? usage : UsageResponse.getDefaultInstance()),
+                        UpkeepRules.findings(cluster),
+                        clientsSuffer || crowded ? ClientRules.findings(cluster) : List.<Finding.Builder>of())
+                .flatMap(List::stream)
+                .map(Finding.Builder::build)
+                .toList();
+        Diagnosis.Builder diagnosis = Diagnosis.newBuilder()
+                .setTimeMillis(cluster.member(asker)
+                        .map(member -> Examination.vitals(member).getTimeMillis())
+                        .orElse(0L))
+                .setMember(asker)
+                .setLeader(cluster.leader())
+                .setTerm(cluster.highest(Vitals::getTerm))
+                .setDetail(detail)
+                .addAllFindings(Causes.related(sorted(findings)))
+                .addAllAlarms(Examination.vitals(cluster.newest()).getAlarmsList());
+        for (MemberOverview member : cluster.members()) {
+            diagnosis.addMembers(detail == Detail.PUBLIC ? member.toBuilder().clearReport() : member.toBuilder());
+        }
+        return diagnosis.build();
+    }
+
+    /** The most severe first, and safe to print: members and clients choose parts of the texts. */
+    public static List<Finding> sorted(List<Finding> findings) {
+        return findings.stream()
+                .map(finding -> finding.toBuilder()
+                        .setSummary(Texts.printable(finding.getSummary()))
+                        .clearEvidence()
+                        .addAllEvidence(finding.getEvidenceList().stream()
+                                .map(Texts::printable)
+                                .toList())
+                        .build())
+                .distinct()
+                .sorted(Comparator.comparing(Finding::getSeverity, Comparator.reverseOrder())
+                        .thenComparing(finding -> KINDS.indexOf(finding.getKind())))
+                .toList();
+    }
+
+    private static void hideDetails(Vitals.Builder vitals, Detail detail) {
+        vitals.getWarningsBuilderList().forEach(Tally.Builder::clearDetail);
+        for (Window.Builder window : vitals.getWindowsBuilderList()) {
+            window.getFailuresBuilderList().forEach(Tally.Builder::clearDetail);
+            window.getRejectionsBuilderList().forEach(Tally.Builder::clearDetail);
+            window.getCostlyCallsBuilderList().forEach(Tally.Builder::clearDetail);
+        }
+        vitals.getBusiestHostBuilder().clearDetail();
+        vitals.getFutureWatchesBuilder().clearDetail();
+        // The messages of libraries may contain anything.
+        List<Tally> known =
+                vitals.getWarningsList().stream().filter(LogRules::knows).toList();
+        vitals.clearWarnings().addAllWarnings(known);
+        if (detail == Detail.PUBLIC) {
+            vitals.getCertificatesBuilderList().forEach(CertificateExpiry.Builder::clearSubject);
+            vitals.getLinksBuilderList().forEach(PeerLink.Builder::clearError);
+        }
+    }
+
+    private static MemberOverview visible(MemberOverview row, Detail detail) {
+        MemberOverview.Builder visible = row.toBuilder();
+        if (detail != Detail.ROOT && row.hasReport()) {
+            visible.getReportBuilder().clearClients();
+            if (row.getReport().hasVitals()) {
+                hideDetails(visible.getReportBuilder().getVitalsBuilder(), detail);
+            }
+        }
+        if (detail == Detail.PUBLIC) {
+            visible.setName(MemberIdentity.hex(row.getId())).clearClientUrls().clearError();
+        }
+        return visible.build();
+    }
+}

@@ -1,0 +1,69 @@
+package dev.cairn.admin.diagnosis;
+
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.Tally;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Findings from the warnings that members have logged in the last minute. Stateless. */
+final class LogRules {
+    /**
+     * @param message the start of the line's message
+     * @param least fewer lines than this happen in a sound cluster
+     * @param summary with {@code %s} for the member
+     */
+    record Rule(String message, long least, FindingKind kind, Severity severity, String summary) {}
+
+    static final List<Rule> RULES = List.of(
+            new Rule(
+                    "refusing connections because file descriptors",
+                    1,
+                    FindingKind.FEW_DESCRIPTORS,
+                    Severity.CRITICAL,
+                    "Member %s refuses connections: it has no file descriptors left"),
+            warning("rejected connection on client", 3, FindingKind.FAILING_TLS, "TLS of clients fails at %s"),
+            warning("rejected connection on peer", 3, FindingKind.FAILING_TLS, "TLS of peers fails at %s"),
+            warning("failed to reload TLS files", 1, FindingKind.FAILING_TLS, "Member %s cannot load its TLS files"),
+            warning("prober found high clock drift", 3, FindingKind.CLOCK_DRIFT, "A peer's clock differs from %s's"),
+            warning("dropping responses that a", 1, FindingKind.FULL_QUEUE, "Member %s drops responses"),
+            warning("member is stalled; transferring", 1, FindingKind.MEMBER_STUCK, "Member %s stalled as the leader"),
+            warning("replica lags behind", 1, FindingKind.MEMBER_BEHIND, "Replica %s has lagged"),
+            warning("failed to send database snapshot", 2, FindingKind.MEMBER_BEHIND, "Snapshots from %s fail"),
+            warning("failed to save incoming database", 2, FindingKind.MEMBER_BEHIND, "Snapshots for %s fail"),
+            warning("failed to defragment", 1, FindingKind.FULL_DISK, "A defragmentation of %s has failed"),
+            warning("rejected stream from remote peer", 3, FindingKind.FOREIGN_PEER, "A removed member calls %s"),
+            warning("ignored streaming request; ID", 3, FindingKind.FOREIGN_PEER, "A peer mistakes %s for another"),
+            warning("request cluster ID mismatch", 3, FindingKind.FOREIGN_PEER, "Another cluster calls %s"),
+            warning("ignoring a member", 1, FindingKind.FOREIGN_PEER, "A peer with other data calls %s"),
+            warning("prefix exceeds its soft quota", 1, FindingKind.LOW_SPACE, "A prefix on %s is above its quota"));
+
+    private LogRules() {}
+
+    private static Rule warning(String message, long least, FindingKind kind, String summary) {
+        return new Rule(message, least, kind, Severity.WARNING, summary);
+    }
+
+    /** Whether a rule has this message. Those are fixed texts, which anyone may see. */
+    static boolean knows(Tally line) {
+        return RULES.stream().anyMatch(rule -> line.getText().startsWith(rule.message()));
+    }
+
+    static List<Finding.Builder> findings(Examination cluster) {
+        List<Finding.Builder> findings = new ArrayList<>();
+        for (MemberOverview member : cluster.members()) {
+            for (Tally line : Examination.vitals(member).getWarningsList()) {
+                for (Rule rule : RULES) {
+                    if (line.getText().startsWith(rule.message()) && line.getCount() >= rule.least()) {
+                        findings.add(rule.kind()
+                                .finding(rule.severity(), rule.summary().replace("%s", Texts.name(member)))
+                                .addMembers(member.getId())
+                                .addEvidence("in the last minute, its log has " + Texts.tally(line)));
+                    }
+                }
+            }
+        }
+        return findings;
+    }
+}

@@ -1,0 +1,40 @@
+package dev.cairn.admin.diagnosis;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+
+/** Remembers the last few values of a series, to tell how it has changed. Thread-safe. */
+final class Lookback<T> {
+    private final int steps;
+
+    /** Guarded by itself. Never empty. */
+    private final Deque<T> values = new ArrayDeque<>();
+
+    Lookback(int steps, T first) {
+        this.steps = steps;
+        values.add(first);
+    }
+
+    void add(T value) {
+        synchronized (values) {
+            if (values.size() > steps) {
+                values.removeFirst();
+            }
+            values.addLast(value);
+        }
+    }
+
+    List<T> all() {
+        synchronized (values) {
+            return List.copyOf(values);
+        }
+    }
+
+    /** The value of that many steps before the newest, or the first one. */
+    T oldest() {
+        synchronized (values) {
+            return values.getFirst();
+        }
+    }
+}

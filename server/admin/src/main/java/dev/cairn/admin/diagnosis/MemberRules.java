@@ -1,0 +1,189 @@
+package dev.cairn.admin.diagnosis;
+
+import static dev.cairn.admin.diagnosis.Examination.vitals;
+
+import dev.cairn.member.api.Runbook;
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.Latency;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.Vitals;
+import dev.cairn.proto.cairnpb.Window;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Findings about the leader and the state of each member. Stateless. */
+final class MemberRules {
+    /** In ten minutes, without those that a leader has asked for. */
+    private static final long ELECTIONS_MIN = 4;
+
+    private static final long SLOW_MEDIAN_MICROS = 50_000;
+    private static final long MEDIAN_SYNCS_MIN = 3;
+
+    /** A bound of the histogram, so only a sync that really took longer exceeds it. */
+    private static final long SLOW_P99_MICROS = 512_000;
+
+    /** The default election timeout, and nearly a bound of the histogram. */
+    private static final long STALLED_SYNC_MILLIS = 1024;
+
+    private static final long SLOW_COMMIT_MICROS = 256_000;
+
+    private MemberRules() {}
+
+    static List<Finding.Builder> findings(Examination cluster) {
+        List<Finding.Builder> findings = new ArrayList<>();
+        if (cluster.leader() == 0) {
+            findings.add(noLeader(cluster));
+        }
+        for (MemberOverview member : cluster.members()) {
+            Stream.of(ofState(cluster, member), slowDisk(member))
+                    .flatMap(Optional::stream)
+                    .forEach(finding -> findings.add(finding.addMembers(member.getId())));
+        }
+        long elections = cluster.membersThat(member -> !member.getLearner()).stream()
+                .mapToLong(member -> vitals(member).getElections() - handOvers(cluster, member))
+                .max()
+                .orElse(0);
+        if (elections >= ELECTIONS_MIN) {
+            findings.add(FindingKind.FREQUENT_ELECTIONS
+                    .finding(Severity.WARNING, "The leader was lost or changed " + elections + " times in ten minutes")
+                    .addEvidence("the term is now " + cluster.highest(Vitals::getTerm)));
+        }
+        return findings;
+    }
+
+    /** Earlier releases do not count them, so the others' count stands in. */
+    private static long handOvers(Examination cluster, MemberOverview member) {
+        return member.getInstance() == 0
+                ? cluster.highest(Vitals::getHandOvers)
+                : vitals(member).getHandOvers();
+    }
+
+    private static Finding.Builder noLeader(Examination cluster) {
+        List<MemberOverview> voters = cluster.membersThat(member -> !member.getLearner());
+        List<MemberOverview> silent =
+                voters.stream().filter(voter -> !Examination.responds(voter)).toList();
+        Finding.Builder finding = FindingKind.NO_LEADER
+                .finding(
+                        Severity.CRITICAL,
+                        cluster.hasQuorum()
+                                ? "No leader, although a majority responds"
+                                : "No leader: the quorum is lost")
+                .addEvidence(cluster.askerName() + " reaches " + (voters.size() - silent.size()) + " of "
+                        + voters.size() + " voters, itself included; a quorum is " + (voters.size() / 2 + 1));
+        if (cluster.hasQuorum()) {
+            finding.setRunbook(Runbook.FREQUENT_ELECTIONS.anchor())
+                    .setAdvice("Mend what keeps them from an election: their disks, their CPUs or the network between"
+                            + " them. No recovery is needed.");
+        }
+        for (MemberOverview voter : silent) {
+            finding.addMembers(voter.getId()).addEvidence(Texts.name(voter) + " does not respond");
+        }
+        return finding.addEvidence("writes, logins and linearizable reads fail");
+    }
+
+    private static Optional<Finding.Builder> ofState(Examination cluster, MemberOverview member) {
+        String name = "Member " + Texts.name(member);
+        Finding.Builder finding = switch (member.getState()) {
+            case DOWN ->
+                FindingKind.MEMBER_DOWN
+                        .finding(Severity.WARNING, name + " is down")
+                        .addEvidence(silence(cluster, member));
+            case UNSTARTED ->
+                FindingKind.MEMBER_DOWN
+                        .finding(Severity.WARNING, name + " was added, but has never started")
+                        .addEvidence(silence(cluster, member));
+            case STUCK ->
+                FindingKind.MEMBER_STUCK
+                        .finding(Severity.WARNING, name + " is stuck")
+                        .addEvidence(
+                                member.getTimedOut()
+                                        ? silence(cluster, member) + "; it is frozen, overloaded, starting or cut off"
+                                        : vitals(member).getStall());
+            case BEHIND ->
+                FindingKind.MEMBER_BEHIND
+                        .finding(Severity.WARNING, name + " is behind")
+                        .addEvidence(progress(cluster, member) + ", and lacks some that are older than four seconds");
+            case REPAIRING ->
+                FindingKind.MEMBER_REPAIRING
+                        .finding(Severity.WARNING, name + " is under repair")
+                        .addEvidence(member.hasReport() ? progress(cluster, member) : "it does not serve yet");
+            case NO_LEADER ->
+                cluster.leader() == 0
+                        ? null
+                        : FindingKind.MEMBER_CUT_OFF
+                                .finding(Severity.WARNING, name + " has no contact with the leader")
+                                .addEvidence(
+                                        "it knows no leader, while others follow " + cluster.name(cluster.leader()));
+            case HEALTHY, UNKNOWN, UNRECOGNIZED -> null;
+        };
+        if (finding != null && !member.getLearner() && cluster.leader() != 0 && spareVoters(cluster) == 0) {
+            finding.addEvidence("the cluster loses its quorum if one more voter fails");
+        }
+        return Optional.ofNullable(finding);
+    }
+
+    private static int spareVoters(Examination cluster) {
+        List<MemberOverview> voters = cluster.membersThat(member -> !member.getLearner());
+        int responding = (int) voters.stream().filter(cluster::runs).count();
+        return responding - (voters.size() / 2 + 1);
+    }
+
+    private static String silence(Examination cluster, MemberOverview member) {
+        return cluster.askerName() + " gets no report from it"
+                + (member.getError().isEmpty() ? "" : ": " + member.getError());
+    }
+
+    private static String progress(Examination cluster, MemberOverview member) {
+        return "it has applied " + member.getReport().getAppliedIndex() + " of "
+                + cluster.highest(Vitals::getCommittedIndex) + " entries";
+    }
+
+    private static Optional<Finding.Builder> slowDisk(MemberOverview member) {
+        Finding.Builder finding =
+                FindingKind.SLOW_DISK.finding(Severity.WARNING, "The disk of " + Texts.name(member) + " is slow");
+        Latency syncs = vitals(member).getSyncs();
+        boolean usuallySlow = syncs.getCount() >= MEDIAN_SYNCS_MIN && syncs.getP50Micros() >= SLOW_MEDIAN_MICROS;
+        if (!usuallySlow && syncs.getP99Micros() <= SLOW_P99_MICROS) {
+            return slowForLonger(member, finding);
+        }
+        return Optional.of(finding.addEvidence("syncs of the log in the last seconds: " + Texts.latency(syncs)
+                + "; a sound disk takes less than 10 ms"));
+    }
+
+    /** Finds a disk that gets few writes, or that stalls from time to time. */
+    private static Optional<Finding.Builder> slowForLonger(MemberOverview member, Finding.Builder finding) {
+        Window minute = Examination.window(member, Windows.MINUTE_SECONDS);
+        Window longer = Examination.window(member, Windows.LONG_SECONDS);
+        Latency syncs = minute.getSyncs();
+        if (syncs.getCount() >= MEDIAN_SYNCS_MIN
+                && (syncs.getP50Micros() >= SLOW_MEDIAN_MICROS || syncs.getP99Micros() > 2 * SLOW_P99_MICROS)) {
+            finding.addEvidence("syncs of the log" + SymptomRules.during(minute) + ": " + Texts.latency(syncs));
+        }
+        // The sync took at least half of its bound. A pause of the process lengthens it too.
+        long longestMillis = minute.getLongestSyncMicros() / 2000;
+        if (longestMillis >= STALLED_SYNC_MILLIS && longestMillis > minute.getPausedMillis()) {
+            finding.addEvidence("a sync of the log took more than " + Texts.duration(Duration.ofMillis(longestMillis))
+                    + SymptomRules.during(minute));
+        }
+        long busyMillis = vitals(member).getLogBusyMillis();
+        if (busyMillis >= STALLED_SYNC_MILLIS && busyMillis > minute.getPausedMillis()) {
+            finding.addEvidence("a write of the log has been waiting for the disk for "
+                    + Texts.duration(Duration.ofMillis(busyMillis)));
+        }
+        if (minute.getCommits().getCount() >= MEDIAN_SYNCS_MIN
+                && minute.getCommits().getP50Micros() > SLOW_COMMIT_MICROS) {
+            finding.addEvidence(
+                    "commits of the store" + SymptomRules.during(minute) + ": " + Texts.latency(minute.getCommits()));
+        } else if (Examination.hasWarmedUp(member)
+                && longer.getCommits().getCount() >= Windows.LONG_SECONDS
+                && longer.getCommits().getP99Micros() > SLOW_COMMIT_MICROS) {
+            finding.addEvidence(
+                    "commits of the store" + SymptomRules.during(longer) + ": " + Texts.latency(longer.getCommits()));
+        }
+        return finding.getEvidenceCount() == 0 ? Optional.empty() : Optional.of(finding);
+    }
+}

@@ -1,0 +1,159 @@
+package dev.cairn.admin.diagnosis;
+
+import static dev.cairn.admin.diagnosis.Examination.vitals;
+
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.PeerLink;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Findings about the links between members, and about their clocks. Stateless. */
+final class NetworkRules {
+    private static final long SLOW_MICROS = 150_000;
+
+    /** Normal between regions, so it counts only while clients suffer. */
+    private static final long NOTABLE_MICROS = 25_000;
+
+    /** Waiting for a processor lengthens even the shortest round trip by some milliseconds. */
+    private static final long STARVED_NOTABLE_MICROS = 75_000;
+
+    // Packets are being lost if both are reached.
+    private static final long RESENT_SEGMENTS_MIN = 20;
+    private static final long RESENT_PERCENT_MIN = 2;
+
+    /** In ten minutes. A restart causes one. */
+    private static final long LOSSES_MIN = 3;
+
+    /** More than the reports can be apart. The members' probes find smaller differences, and log them. */
+    private static final long CLOCK_MILLIS_MIN = 5000;
+
+    private record Direction(MemberOverview from, PeerLink link) {}
+
+    private NetworkRules() {}
+
+    static List<Finding.Builder> findings(Examination cluster, boolean clientsSuffer) {
+        List<Finding.Builder> findings = new ArrayList<>();
+        List<MemberOverview> members = cluster.members();
+        for (int i = 0; i < members.size(); i++) {
+            for (MemberOverview other : members.subList(i + 1, members.size())) {
+                MemberOverview one = members.get(i);
+                List<Direction> both = new ArrayList<>(directions(one, other));
+                both.addAll(directions(other, one));
+                String pair = Texts.name(one) + " and " + Texts.name(other);
+                List<Finding.Builder> ofPair = new ArrayList<>();
+                if (cluster.runs(one) && cluster.runs(other)) {
+                    ofPair.add(FindingKind.NETWORK_CUT
+                            .finding(Severity.WARNING, "The network between " + pair + " is cut")
+                            .addAllEvidence(facts(
+                                    both,
+                                    Examination::isBroken,
+                                    link -> (link.getActive() ? " cannot open new connections to " : " cannot reach ")
+                                            + cluster.name(link.getMember()) + ", which runs"
+                                            + (link.getError().isEmpty() ? "" : ": " + link.getError()))));
+                }
+                boolean starved = ResourceRules.isStarved(one) || ResourceRules.isStarved(other);
+                ofPair.add(FindingKind.SLOW_NETWORK
+                        .finding(Severity.WARNING, "The network between " + pair + " is slow")
+                        .addAllEvidence(slowness(both, starved, clientsSuffer)));
+                ofPair.add(FindingKind.UNSTABLE_CONTACT
+                        .finding(Severity.WARNING, "The contact between " + pair + " breaks again and again")
+                        .addAllEvidence(facts(
+                                both,
+                                link -> link.getLosses() >= LOSSES_MIN,
+                                link -> " has lost it " + link.getLosses() + " times in ten minutes"
+                                        + lastStart(link.getMember() == one.getId() ? one : other))));
+                ofPair.stream()
+                        .filter(finding -> finding.getEvidenceCount() > 0)
+                        .forEach(finding ->
+                                findings.add(finding.addMembers(one.getId()).addMembers(other.getId())));
+            }
+        }
+        // The segments of other processes count too, so they only explain other findings.
+        if (clientsSuffer || !findings.isEmpty()) {
+            cluster.membersThat(NetworkRules::losesPackets).forEach(member -> findings.add(packetLoss(member)));
+        }
+        findings.addAll(clocks(cluster));
+        return findings;
+    }
+
+    /** Both directions take the same way, so one that is fast clears the network. */
+    private static List<String> slowness(List<Direction> both, boolean starved, boolean clientsSuffer) {
+        long slowMicros = !clientsSuffer ? SLOW_MICROS : starved ? STARVED_NOTABLE_MICROS : NOTABLE_MICROS;
+        List<Direction> measured = both.stream()
+                .filter(each -> each.link().getActive() && roundTripMicros(each.link(), starved) > 0)
+                .toList();
+        return measured.stream().allMatch(each -> roundTripMicros(each.link(), starved) >= slowMicros)
+                ? facts(
+                        measured,
+                        link -> true,
+                        link -> " measures round trips of " + roundTripMicros(link, starved) / 1000 + " ms")
+                : List.of();
+    }
+
+    /** 0 if unknown. The average also holds each wait for a processor, long after it has ended. */
+    private static long roundTripMicros(PeerLink link, boolean starved) {
+        return link.getShortestTripMicros() > 0 || starved ? link.getShortestTripMicros() : link.getRoundTripMicros();
+    }
+
+    private static String lastStart(MemberOverview member) {
+        Duration uptime = Duration.ofMillis(vitals(member).getUptimeMillis());
+        return uptime.isZero() || uptime.toSeconds() >= Windows.LONG_SECONDS
+                ? ""
+                : "; " + Texts.name(member) + " last started " + Texts.duration(uptime) + " ago";
+    }
+
+    private static boolean losesPackets(MemberOverview member) {
+        long resent = vitals(member).getResentSegments();
+        return resent >= RESENT_SEGMENTS_MIN
+                && 100 * resent >= RESENT_PERCENT_MIN * vitals(member).getSentSegments();
+    }
+
+    private static Finding.Builder packetLoss(MemberOverview member) {
+        return FindingKind.PACKET_LOSS
+                .finding(Severity.WARNING, "The network of " + Texts.name(member) + " loses packets")
+                .addMembers(member.getId())
+                .addEvidence("in the last seconds, its host has retransmitted "
+                        + vitals(member).getResentSegments() + " of "
+                        + vitals(member).getSentSegments() + " TCP segments");
+    }
+
+    private static List<Direction> directions(MemberOverview from, MemberOverview to) {
+        return vitals(from).getLinksList().stream()
+                .filter(link -> link.getMember() == to.getId())
+                .map(link -> new Direction(from, link))
+                .toList();
+    }
+
+    private static List<String> facts(List<Direction> all, Predicate<PeerLink> bad, Function<PeerLink, String> text) {
+        return all.stream()
+                .filter(each -> bad.test(each.link()))
+                .map(each -> Texts.name(each.from()) + text.apply(each.link()))
+                .toList();
+    }
+
+    private static List<Finding.Builder> clocks(Examination cluster) {
+        List<MemberOverview> byTime = cluster.members().stream()
+                .filter(member -> member.getReport().hasVitals())
+                .sorted(Comparator.comparingLong(member -> vitals(member).getTimeMillis()))
+                .toList();
+        List<Finding.Builder> findings = new ArrayList<>();
+        for (MemberOverview member : byTime) {
+            MemberOverview median = byTime.get((byTime.size() - 1) / 2);
+            long ahead = vitals(member).getTimeMillis() - vitals(median).getTimeMillis();
+            if (Math.abs(ahead) >= CLOCK_MILLIS_MIN) {
+                findings.add(FindingKind.CLOCK_DRIFT
+                        .finding(Severity.WARNING, "The clock of " + Texts.name(member) + " differs")
+                        .addMembers(member.getId())
+                        .addEvidence("it is " + Texts.duration(Duration.ofMillis(Math.abs(ahead)))
+                                + (ahead > 0 ? " ahead of" : " behind") + " that of " + Texts.name(median)));
+            }
+        }
+        return findings;
+    }
+}

@@ -1,0 +1,248 @@
+package dev.cairn.admin.diagnosis;
+
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.MemberCore;
+import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.repair.Roster;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.PeriodicDuties;
+import dev.cairn.member.thread.Watchdog;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.cairnpb.MemberReport;
+import dev.cairn.proto.cairnpb.PeerLink;
+import dev.cairn.proto.cairnpb.ReportRequest;
+import dev.cairn.proto.cairnpb.Vitals;
+import dev.cairn.proto.etcdserverpb.AlarmMember;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.telemetry.logging.Logs;
+import dev.cairn.telemetry.metrics.Distribution;
+import dev.cairn.telemetry.metrics.Metrics;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Observes one member, and adds what it knows to the member's reports. The duties run on the housekeeping thread;
+ * {@link #extend} is thread-safe and never blocks.
+ */
+public final class SelfObserver {
+    private static final Duration STATE_INTERVAL = Duration.ofMillis(100);
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    /** More than reports are apart, plus the time that a sound member takes to apply an entry. */
+    private static final int COMMITTED_SECONDS = 4;
+
+    private static final int SYNC_SECONDS = 6;
+    private static final int FULL_QUEUE_SECONDS = 5;
+    private static final int RECENT_SECONDS = 600;
+
+    private final MemberCore core;
+    private final MemberStatus status;
+    private final MvccStore store;
+    private final Metrics metrics;
+    private final boolean compactsItself;
+    private final Supplier<Watchdog.@Nullable Stall> stall;
+    private final long startNanos = System.nanoTime();
+    private final ClientTable clients = new ClientTable(startNanos);
+    private final Timeline timeline;
+    private final EventLog events;
+    private final Lookback<Long> committed = new Lookback<>(COMMITTED_SECONDS, 0L);
+    private final Lookback<Distribution> syncs;
+
+    /** The first leader after a start is no change. */
+    private final Lookback<Long> leaderChanges = new Lookback<>(RECENT_SECONDS, 1L);
+
+    private final Lookback<Long> auditDropped = new Lookback<>(RECENT_SECONDS, 0L);
+    private final Lookback<Long> earlierHandOvers = new Lookback<>(RECENT_SECONDS, 0L);
+    private final LongSupplier handOvers;
+    private final long instance = new SecureRandom().nextLong();
+    private final Windows windows;
+    private final LinkHistory links;
+    private final Lookback<Set<String>> fullQueues = new Lookback<>(FULL_QUEUE_SECONDS, Set.of());
+    private final Lookback<Long> slowWatchers = new Lookback<>(Windows.SHORT_SECONDS, 0L);
+    private long compactedRevision;
+    private volatile long compactedNanos = startNanos;
+
+    /**
+     * @param stall returns the loop that makes no progress, or null
+     * @param handOvers counts the elections that a leader has asked for
+     */
+    public SelfObserver(
+            ServerConfig config,
+            MemberCore core,
+            Metrics metrics,
+            Supplier<Watchdog.@Nullable Stall> stall,
+            LongSupplier handOvers) {
+        this.handOvers = handOvers;
+        windows = new Windows(metrics, clients);
+        links = new LinkHistory(metrics.network);
+        this.core = core;
+        this.metrics = metrics;
+        this.stall = stall;
+        status = core.replication().status();
+        store = core.stateMachine().store();
+        compactsItself = switch (config.autoCompactionMode()) {
+            case PERIODIC -> config.autoCompactionPeriod().compareTo(Duration.ZERO) > 0;
+            case REVISION -> config.autoCompactionRevisions() > 0;
+        };
+        timeline = new Timeline(metrics, clients, System.currentTimeMillis(), startNanos);
+        events = new EventLog(config.name());
+        syncs = new Lookback<>(SYNC_SECONDS, metrics.disk.walFsyncDurationSeconds.distribution());
+    }
+
+    public ClientTable clients() {
+        return clients;
+    }
+
+    public Timeline timeline() {
+        return timeline;
+    }
+
+    /** Finds pauses of the process. For a thread that never waits for a disk. */
+    public Duty pulse() {
+        return PeriodicDuties.onlyEvery(
+                Windows.PULSE.toNanos(), System.nanoTime(), () -> windows.pulse(System.nanoTime()));
+    }
+
+    public List<Duty> duties(long nowNanos) {
+        return List.of(
+                PeriodicDuties.onlyEvery(Windows.TICK.toNanos(), nowNanos, windows::tick),
+                PeriodicDuties.onlyEvery(STATE_INTERVAL.toNanos(), nowNanos, this::observeState),
+                PeriodicDuties.onlyEvery(SECOND.toNanos(), nowNanos, this::observeCounters),
+                PeriodicDuties.onlyEvery(ClientTable.TICK.toNanos(), nowNanos, () -> clients.tick(System.nanoTime())));
+    }
+
+    private void observeState() {
+        long wallMillis = System.currentTimeMillis();
+        Roster roster = Roster.of(core.replication().cluster());
+        Watchdog.Stall stalled = stall.get();
+        events.observe(
+                new EventLog.State(
+                        core.published().isDone(),
+                        status.leader(),
+                        status.term(),
+                        roster.members(),
+                        core.stateMachine().alarms().list(AlarmType.NONE),
+                        ids(roster.members(), core.replication().peers()::isActive),
+                        stalled == null ? "" : stalled.loop(),
+                        roster.repairing()),
+                wallMillis);
+        timeline.observe(status.hasLeader(), wallMillis, System.nanoTime());
+    }
+
+    private static Set<Long> ids(List<Member> members, LongPredicate chosen) {
+        Set<Long> ids = new HashSet<>();
+        for (Member member : members) {
+            if (chosen.test(member.id())) {
+                ids.add(member.id());
+            }
+        }
+        return ids;
+    }
+
+    private void observeCounters() {
+        committed.add(status.committedIndex());
+        syncs.add(metrics.disk.walFsyncDurationSeconds.distribution());
+        leaderChanges.add(Math.max(1, metrics.server.leaderChangesSeenTotal.value()));
+        earlierHandOvers.add(handOvers.getAsLong());
+        fullQueues.add(metrics.cairn.nearlyFullQueues());
+        slowWatchers.add((long) metrics.mvcc.slowWatcherTotal.value());
+        List<Member> members = core.replication().cluster().view().members();
+        links.observe(ids(members, id -> true), ids(members, core.replication().peers()::isActive));
+        auditDropped.add(metrics.cairn.auditDropped.value());
+        if (store.compactedRevision() != compactedRevision) {
+            compactedRevision = store.compactedRevision();
+            compactedNanos = System.nanoTime();
+        }
+    }
+
+    /**
+     * Adds the parts that the request asks for.
+     *
+     * @param ofHost the vitals that come from files and from requests to the peers
+     */
+    public MemberReport extend(MemberReport basis, Vitals ofHost, ReportRequest request) {
+        MemberReport.Builder report = basis.toBuilder();
+        if (request.getVitals()) {
+            addTo(report.setVitals(ofHost).getVitalsBuilder());
+            addTroubles(report.getVitalsBuilder());
+        }
+        if (request.hasTimeline()) {
+            report.addAllSamples(Timeline.select(timeline.samples(), request.getTimeline()));
+        }
+        if (request.getEvents()) {
+            report.addAllEvents(events.events());
+        }
+        if (request.getClients() > 0) {
+            int limit = Math.min(request.getClients(), ClientLoads.ROWS_MAX);
+            report.setClients(clients.report(report.getId(), limit, System.nanoTime()));
+        }
+        return report.build();
+    }
+
+    private void addTroubles(Vitals.Builder vitals) {
+        Set<String> full = new TreeSet<>(fullQueues.oldest());
+        fullQueues.all().forEach(full::retainAll);
+        vitals.setInstance(instance)
+                .addAllWindows(windows.report())
+                .setHandOvers(handOvers.getAsLong() - earlierHandOvers.oldest())
+                .setScrubDamaged(metrics.scrub.damaged.value() > 0)
+                .setScrubFailing(metrics.scrub.failing.value() > 0)
+                .addAllFullQueues(full)
+                .setSlowWatchers(Collections.min(slowWatchers.all()))
+                .setFileBytes(store.sizeOnDisk())
+                .setLogBusyMillis(
+                        TimeUnit.NANOSECONDS.toMillis(core.replication().log().busyNanos(System.nanoTime())))
+                .setDefragmenting(metrics.disk.defragInflight.value() > 0);
+        clients.addFutureWatches(vitals);
+        for (PeerLink.Builder link : vitals.getLinksBuilderList()) {
+            links.addTo(link.setActive(core.replication().peers().isActive(link.getMember())));
+        }
+        for (Logs.Warning line : Logs.recentWarnings()) {
+            vitals.addWarningsBuilder()
+                    .setText(line.message())
+                    .setCount(line.count())
+                    .setDetail(line.fields());
+        }
+    }
+
+    private void addTo(Vitals.Builder vitals) {
+        long nowNanos = System.nanoTime();
+        Watchdog.Stall stalled = stall.get();
+        Runtime runtime = Runtime.getRuntime();
+        Distribution earlierSyncs = syncs.oldest();
+        vitals.setTimeMillis(System.currentTimeMillis())
+                .setUptimeMillis(TimeUnit.NANOSECONDS.toMillis(nowNanos - startNanos))
+                .setLeader(status.leader())
+                .setTerm(status.term())
+                .setCommittedIndex(status.committedIndex())
+                .setEarlierCommittedIndex(committed.oldest())
+                .setRevision(store.currentRevision())
+                .setCompactRevision(Math.max(0, store.compactedRevision()))
+                .setUncompactedMillis(TimeUnit.NANOSECONDS.toMillis(Math.max(0, nowNanos - compactedNanos)))
+                .setAutoCompaction(compactsItself)
+                .setElections(Math.max(0, metrics.server.leaderChangesSeenTotal.value() - leaderChanges.oldest()))
+                .setStall(stalled == null ? "" : stalled.text())
+                .setHeapBytes(runtime.totalMemory() - runtime.freeMemory())
+                .setHeapMaxBytes(runtime.maxMemory())
+                .setSyncs(Timeline.latency(
+                        metrics.disk.walFsyncDurationSeconds.distribution().since(earlierSyncs)))
+                .setAuditFailing(metrics.cairn.auditFailing.value() > 0)
+                .setAuditDropped(metrics.cairn.auditDropped.value() - auditDropped.oldest());
+        for (AlarmMember alarm : core.stateMachine().alarms().list(AlarmType.NONE)) {
+            vitals.addAlarmsBuilder()
+                    .setMember(alarm.getMemberID())
+                    .setType(alarm.getAlarm().name());
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package dev.cairn.admin.diagnosis;
+
+import dev.cairn.proto.cairnpb.Tally;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Counts calls by a text. Thread-safe; counting a known text takes no lock, because overload fails calls in bulk. */
+final class Tallies {
+    private static final int DETAIL_CHARS_MAX = 200;
+
+    private static final class Counter {
+        private final LongAdder count = new LongAdder();
+        private volatile String detail = "";
+    }
+
+    private final Map<String, Counter> counters = new ConcurrentHashMap<>();
+
+    /**
+     * @param text one of a fixed set, which bounds this table
+     * @param detail may name keys and clients; the last one is kept
+     */
+    void add(String text, String detail) {
+        Counter known = counters.get(text);
+        Counter counter = known != null ? known : counters.computeIfAbsent(text, first -> new Counter());
+        if (!detail.equals(counter.detail)) {
+            counter.detail = detail.substring(0, Math.min(detail.length(), DETAIL_CHARS_MAX));
+        }
+        counter.count.increment();
+    }
+
+    Map<String, Long> totals() {
+        Map<String, Long> totals = new HashMap<>();
+        counters.forEach((text, counter) -> totals.put(text, counter.count.sum()));
+        return totals;
+    }
+
+    /** The most frequent first. */
+    List<Tally> since(Map<String, Long> before) {
+        return counters.entrySet().stream()
+                .map(each -> Tally.newBuilder()
+                        .setText(each.getKey())
+                        .setCount(each.getValue().count.sum() - before.getOrDefault(each.getKey(), 0L))
+                        .setDetail(each.getValue().detail)
+                        .build())
+                .filter(added -> added.getCount() > 0)
+                .sorted(Comparator.comparingLong(Tally::getCount).reversed())
+                .toList();
+    }
+}

@@ -1,0 +1,132 @@
+package dev.cairn.admin.diagnosis;
+
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Compares the diagnoses of several endpoints, and makes one of them. Stateless. */
+public final class Views {
+    /** A member that is cut off concludes these about the members that it does not reach. */
+    private static final Set<String> OF_SILENCE =
+            Set.of(FindingKind.MEMBER_DOWN.text(), FindingKind.MEMBER_STUCK.text());
+
+    private Views() {}
+
+    /** The endpoint with the most complete view. */
+    public static String best(Map<String, Diagnosis> views) {
+        return views.entrySet().stream()
+                .max(Map.Entry.comparingByValue(Comparator.comparing((Diagnosis view) -> view.getLeader() != 0)
+                        .thenComparingLong(view -> view.getMembersList().stream()
+                                .filter(Examination::responds)
+                                .count())
+                        .thenComparing(Diagnosis::getDetail)))
+                .orElseThrow()
+                .getKey();
+    }
+
+    /**
+     * @param views by endpoint; at least one
+     * @param more what the caller has found out about the endpoints
+     */
+    public static Diagnosis merge(Map<String, Diagnosis> views, List<Finding> more) {
+        Diagnosis best = views.get(best(views));
+        if (best == null) {
+            throw new IllegalArgumentException("no view");
+        }
+        List<Finding> findings = new ArrayList<>(more);
+        if (views.values().stream().anyMatch(view -> !isSameCluster(best, view))) {
+            Finding.Builder split = FindingKind.SEVERAL_CLUSTERS.finding(
+                    Severity.CRITICAL, "The endpoints belong to different clusters");
+            views.forEach((endpoint, view) -> split.addEvidence(endpoint + " is in "
+                    + (isSameCluster(best, view) ? "the cluster shown below" : "another cluster") + ", of "
+                    + view.getMembersList().stream().map(Texts::name).collect(Collectors.joining(", "))));
+            findings.add(split.build());
+        }
+        List<Diagnosis> same = views.values().stream()
+                .filter(view -> isSameCluster(best, view))
+                .toList();
+        Map<Long, MemberOverview> members = new LinkedHashMap<>();
+        best.getMembersList().forEach(member -> members.put(member.getId(), member));
+        findings.addAll(best.getFindingsList());
+        for (Diagnosis view : same) {
+            MemberOverview unseen = members.get(view.getMember());
+            if (unseen != null && !Examination.responds(unseen)) {
+                addUnseen(best, view, findings);
+                view.getMembersList().stream()
+                        .filter(member -> member.getId() == view.getMember())
+                        .forEach(member -> members.put(member.getId(), member));
+            }
+        }
+        return best.toBuilder()
+                .clearFindings()
+                .addAllFindings(Doctor.sorted(findings))
+                .clearMembers()
+                .addAllMembers(members.values())
+                .build();
+    }
+
+    /** The member of this view responds to clients, but not to the member of the best view. */
+    private static void addUnseen(Diagnosis best, Diagnosis view, Collection<Finding> findings) {
+        long id = view.getMember();
+        findings.removeIf(finding -> OF_SILENCE.contains(finding.getKind())
+                && finding.getMembersList().equals(List.of(id)));
+        if (findings.stream()
+                .noneMatch(finding -> finding.getKind().equals(FindingKind.NETWORK_CUT.text())
+                        && finding.getMembersList().contains(id))) {
+            findings.add(FindingKind.NETWORK_CUT
+                    .finding(
+                            Severity.WARNING,
+                            "The network between " + name(best, best.getMember()) + " and " + name(best, id)
+                                    + " is cut")
+                    .addMembers(best.getMember())
+                    .addMembers(id)
+                    .addEvidence(name(best, id) + " responds to clients, but not on its peer URLs")
+                    .addEvidence(view.getLeader() == 0 ? "it knows no leader" : "it knows a leader")
+                    .build());
+        }
+        view.getFindingsList().stream()
+                .filter(finding -> finding.getMembersList().equals(List.of(id)))
+                .filter(finding -> !finding.getKind().equals(FindingKind.NO_LEADER.text()))
+                .forEach(findings::add);
+    }
+
+    private static String name(Diagnosis view, long id) {
+        return view.getMembersList().stream()
+                .filter(member -> member.getId() == id)
+                .map(Texts::name)
+                .findAny()
+                .orElse(Texts.name(id, ""));
+    }
+
+    /** Cluster IDs do not tell: clusters from one manifest share theirs, and so do the parts of a forced one. */
+    private static boolean isSameCluster(Diagnosis one, Diagnosis other) {
+        boolean shared = false;
+        for (MemberOverview here : one.getMembersList()) {
+            for (MemberOverview there : other.getMembersList()) {
+                if (here.getId() == there.getId()) {
+                    shared = true;
+                    if (here.getInstance() != 0
+                            && there.getInstance() != 0
+                            && here.getInstance() != there.getInstance()) {
+                        return false;
+                    }
+                }
+            }
+        }
+        boolean bothLed = one.getLeader() != 0 && other.getLeader() != 0;
+        return shared && (!bothLed || (has(one, other.getLeader()) && has(other, one.getLeader())));
+    }
+
+    public static boolean has(Diagnosis view, long id) {
+        return view.getMembersList().stream().anyMatch(member -> member.getId() == id);
+    }
+}

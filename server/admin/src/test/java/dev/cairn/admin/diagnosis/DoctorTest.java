@@ -1,0 +1,602 @@
+package dev.cairn.admin.diagnosis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.proto.cairnpb.BackupStatus;
+import dev.cairn.proto.cairnpb.CertificateExpiry;
+import dev.cairn.proto.cairnpb.ClientLoad;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.Diagnosis.Detail;
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.Latency;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.MemberOverview.State;
+import dev.cairn.proto.cairnpb.MemberReport;
+import dev.cairn.proto.cairnpb.PeerLink;
+import dev.cairn.proto.cairnpb.UsageResponse;
+import dev.cairn.proto.cairnpb.Vitals;
+import dev.cairn.proto.cairnpb.Window;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Each test changes the reports of three sound members, of which the first leads and asks. */
+class DoctorTest {
+    private static final long NOW_SECONDS = 1_800_000_000;
+    private static final long DAY_SECONDS = 86_400;
+
+    private final List<MemberOverview.Builder> rows = new ArrayList<>(List.of(sound(1), sound(2), sound(3)));
+    private final UsageResponse.Builder usage = UsageResponse.newBuilder();
+
+    private static MemberOverview.Builder sound(long id) {
+        MemberOverview.Builder row = MemberOverview.newBuilder()
+                .setId(id)
+                .setName("member" + id)
+                .setVersion("3.7.0")
+                .addClientUrls("http://127.0.0." + id + ":2379");
+        row.getReportBuilder()
+                .setId(id)
+                .setAppliedIndex(100)
+                .setDbBytesInUse(1_000_000)
+                .setDbQuotaBytes(100_000_000)
+                .getVitalsBuilder()
+                .setTimeMillis(1000 * NOW_SECONDS)
+                .setUptimeMillis(60_000)
+                .setLeader(1)
+                .setTerm(2)
+                .setCommittedIndex(100)
+                .setEarlierCommittedIndex(90)
+                .setRevision(50)
+                .setDiskBytes(100_000_000_000L)
+                .setDiskFreeBytes(50_000_000_000L);
+        return row;
+    }
+
+    private MemberOverview.Builder row(int id) {
+        return rows.get(id - 1);
+    }
+
+    private MemberReport.Builder report(int id) {
+        return row(id).getReportBuilder();
+    }
+
+    private Vitals.Builder vitals(int id) {
+        return report(id).getVitalsBuilder();
+    }
+
+    private MemberOverview.Builder silence(int id) {
+        return row(id).clearReport().clearVersion().setError("127.0.0.9:2380: connection refused");
+    }
+
+    private Diagnosis diagnose(Detail detail) {
+        return Doctor.diagnose(
+                1, rows.stream().map(MemberOverview.Builder::build).toList(), usage.build(), detail);
+    }
+
+    private List<String> kinds() {
+        return diagnose(Detail.ROOT).getFindingsList().stream()
+                .map(Finding::getKind)
+                .toList();
+    }
+
+    private List<State> states() {
+        return diagnose(Detail.ROOT).getMembersList().stream()
+                .map(MemberOverview::getState)
+                .toList();
+    }
+
+    /** Returns the text of the only finding. */
+    private String only(String kind, Severity severity) {
+        Diagnosis diagnosis = diagnose(Detail.ROOT);
+        assertThat(kinds()).containsExactly(kind);
+        assertThat(DiagnosisText.worst(diagnosis)).isEqualTo(severity);
+        assertThat(diagnosis.getFindings(0).getEvidenceList()).isNotEmpty();
+        return DiagnosisText.of(diagnosis);
+    }
+
+    @Test
+    void shouldFindNothingInASoundCluster() {
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).isEqualTo("No action is needed.\n\n");
+        assertThat(states()).containsOnly(State.HEALTHY);
+    }
+
+    @Test
+    void shouldTellWhyAMemberIsSilent() {
+        silence(3);
+        assertThat(only("member-down", Severity.WARNING))
+                .contains("member3 is down", "connection refused", "one more voter", "operations.md#member-down");
+        row(3).setTimedOut(true);
+        assertThat(only("member-stuck", Severity.WARNING)).contains("frozen");
+        row(3).setUnstarted(true);
+        assertThat(only("member-down", Severity.WARNING)).contains("never started");
+        row(3).setRepairing(true);
+        assertThat(only("member-repairing", Severity.WARNING)).contains("#damaged-member");
+    }
+
+    @Test
+    void shouldPutALostQuorumFirstEvenWhileAFollowerBelievesInItsLeader() {
+        silence(2);
+        silence(3);
+        vitals(1).setLeader(2);
+        rows.add(sound(4).setLearner(true).clearReport());
+        assertThat(kinds()).containsExactly("no-leader", "member-down", "member-down");
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).contains("the quorum is lost", "1 of 3 voters");
+    }
+
+    @Test
+    void shouldTellAnElectionFromAMemberThatIsCutOff() {
+        vitals(2).setLeader(0);
+        assertThat(only("member-cut-off", Severity.WARNING)).contains("member2", "others follow member1");
+        vitals(1).setLeader(0);
+        vitals(3).setLeader(0);
+        assertThat(only("no-leader", Severity.CRITICAL)).contains("although a majority responds");
+    }
+
+    @Test
+    void shouldBelieveTheHighestTerm() {
+        vitals(3).setLeader(3).setTerm(3);
+        assertThat(diagnose(Detail.ROOT).getLeader()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldFindMembersThatAreBehindOrStalled() {
+        report(2).setAppliedIndex(90);
+        assertThat(kinds()).isEmpty();
+        report(2).setAppliedIndex(89);
+        assertThat(only("member-behind", Severity.WARNING)).contains("89 of 100");
+        vitals(2).setStall("etcd-apply has made no progress for 5s");
+        assertThat(only("member-stuck", Severity.WARNING)).contains("etcd-apply");
+    }
+
+    @Test
+    void shouldConcludeNothingFromWhatEtcdAndEarlierReleasesDoNotTell() {
+        row(2).clearReport();
+        report(3).clearVitals();
+        vitals(1).setLeader(2);
+        assertThat(kinds()).isEmpty();
+        assertThat(states()).containsExactly(State.HEALTHY, State.UNKNOWN, State.UNKNOWN);
+        report(3).setAppliedIndex(1);
+        assertThat(kinds()).containsExactly("member-behind");
+    }
+
+    @Test
+    void shouldAllowTheElectionsOfARollingRestart() {
+        vitals(2).setElections(3);
+        assertThat(kinds()).isEmpty();
+        vitals(2).setElections(4);
+        assertThat(only("frequent-elections", Severity.WARNING)).contains("4 times");
+    }
+
+    @Test
+    void shouldTellASlowDiskFromOneSlowSync() {
+        vitals(2).getSyncsBuilder().setCount(1).setP50Micros(384_000).setP99Micros(509_000);
+        assertThat(kinds()).isEmpty();
+        vitals(2).getSyncsBuilder().setCount(3);
+        assertThat(only("slow-disk", Severity.WARNING)).contains("member2", "p50 384 ms");
+        vitals(2).getSyncsBuilder().setCount(50).setP50Micros(1000).setP99Micros(900_000);
+        assertThat(kinds()).containsExactly("slow-disk");
+    }
+
+    @Test
+    void shouldSayWhoFillsTheStore() {
+        usage.addGroupsBuilder()
+                .setPrefix(ByteString.copyFromUtf8("/jobs\n/"))
+                .setKeys(7)
+                .setBytes(2_000_000)
+                .setHistoryBytes(70_000_000);
+        report(2).setDbBytesInUse(79_000_000);
+        assertThat(kinds()).isEmpty();
+        report(2).setDbBytesInUse(80_000_000);
+        assertThat(only("low-space", Severity.WARNING))
+                .contains("member2 uses 80 MB of 100 MB (80 %)", "/jobs%0A/: 2.0 MB in 7 keys, and 70 MB of history")
+                .contains("there has never been one", "--auto-compaction-retention is not set");
+        vitals(1).addAlarmsBuilder().setMember(9).setType("NOSPACE");
+        assertThat(only("nospace", Severity.CRITICAL)).contains("9, which is no longer a member", "/jobs");
+    }
+
+    @Test
+    void shouldTakeAlarmsFromTheMemberThatHasAppliedMost() {
+        vitals(1).addAlarmsBuilder().setMember(3).setType("CORRUPT");
+        assertThat(only("corrupt", Severity.CRITICAL)).contains("names member3");
+        report(2).setAppliedIndex(101);
+        assertThat(kinds()).isEmpty();
+    }
+
+    @Test
+    void shouldWarnOfADiskThatIsLowBothInBytesAndInShare() {
+        vitals(3).setDiskFreeBytes(3_000_000_000L);
+        vitals(2).setDiskFreeBytes(1_000_000_000L).setDiskBytes(2_000_000_000L);
+        assertThat(kinds()).isEmpty();
+        vitals(3).setDiskFreeBytes(1_000_000_000L);
+        assertThat(only("full-disk", Severity.WARNING)).contains("member3", "1.0 GB of 100 GB (1 %)");
+        vitals(3).setDiskFreeBytes(0);
+        only("full-disk", Severity.CRITICAL);
+    }
+
+    @Test
+    void shouldMissCompactionOnlyIfNeitherTheLeaderNorAClientCompacts() {
+        vitals(1).setRevision(5000);
+        assertThat(only("no-compaction", Severity.NOTICE)).contains("No action is needed", "5000 revisions");
+        vitals(1).setRevision(2_000_000).setCompactRevision(10).setUncompactedMillis(300_000);
+        assertThat(kinds()).isEmpty();
+        vitals(2).setUncompactedMillis(3 * 3_600_000).setAutoCompaction(true);
+        assertThat(only("no-compaction", Severity.WARNING)).contains("3 h");
+        vitals(1).setAutoCompaction(true);
+        assertThat(kinds()).isEmpty();
+    }
+
+    @Test
+    void shouldJudgeBackupsByTheLeader() {
+        report(2).getBackupsBuilder().setIntervalSeconds(3600).setLastSuccessSeconds(1);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("the leader member1 has not");
+        BackupStatus.Builder backups = report(1).getBackupsBuilder().setIntervalSeconds(3600);
+        assertThat(kinds()).isEmpty();
+        backups.setLastSuccessSeconds(NOW_SECONDS - 7000);
+        assertThat(kinds()).isEmpty();
+        backups.setLastSuccessSeconds(NOW_SECONDS - 3 * DAY_SECONDS);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("3 days; one is due every 60 min");
+        backups.setLastSuccessSeconds(NOW_SECONDS).setUploadWindowSeconds(60).setUploadAgeSeconds(600);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("upload has an age of 10 min");
+        backups.setUploadAgeSeconds(0).setFailing(true);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("has failed");
+    }
+
+    @Test
+    void shouldWarnOfCertificatesInProportionToTheirLifetime() {
+        CertificateExpiry.Builder certificate = vitals(2)
+                .addCertificatesBuilder()
+                .setFlag("cert-file")
+                .setSubject("CN=two")
+                .setNotBeforeSeconds(NOW_SECONDS - DAY_SECONDS)
+                .setNotAfterSeconds(NOW_SECONDS + 5 * DAY_SECONDS);
+        assertThat(kinds()).isEmpty();
+        certificate.setNotBeforeSeconds(NOW_SECONDS - 360 * DAY_SECONDS);
+        assertThat(only("expiring-certificate", Severity.WARNING)).contains("--cert-file (CN=two) expires in 5 days");
+        certificate.setNotAfterSeconds(NOW_SECONDS - 1);
+        assertThat(only("expiring-certificate", Severity.CRITICAL)).contains("expired at 2027-01-15T07:59:59Z");
+    }
+
+    @Test
+    void shouldFindAnAuditThatLosesRecords() {
+        vitals(3).setAuditDropped(12);
+        assertThat(only("failing-audit", Severity.WARNING)).contains("member3", "12");
+        vitals(3).setAuditFailing(true);
+        only("failing-audit", Severity.CRITICAL);
+    }
+
+    private Window.Builder minute(int id) {
+        return vitals(id).addWindowsBuilder().setSeconds(60);
+    }
+
+    private static void slow(Latency.Builder calls) {
+        calls.setCount(1000).setP50Micros(600_000).setP99Micros(900_000);
+    }
+
+    private PeerLink.Builder link(int from, int to) {
+        return vitals(from).addLinksBuilder().setMember(to);
+    }
+
+    @Test
+    void shouldFindFailingRequestsWithoutACauseButNotTheClientsMistakes() {
+        Window.Builder window = minute(2);
+        window.getWritesBuilder().setCount(1000);
+        window.addRejectionsBuilder().setText("etcdserver: permission denied").setCount(100);
+        window.addFailuresBuilder().setText("etcdserver: too many requests").setCount(5);
+        assertThat(kinds()).isEmpty();
+        window.getFailuresBuilder(0).setCount(15);
+        assertThat(only("failing-requests", Severity.WARNING)).contains("member2", "15 x", "too many requests");
+        window.getFailuresBuilder(0).setCount(200);
+        only("failing-requests", Severity.CRITICAL);
+    }
+
+    @Test
+    void shouldJudgeFailuresByTheWorseWindow() {
+        for (int seconds : List.of(Windows.SHORT_SECONDS, Windows.MINUTE_SECONDS)) {
+            Window.Builder window = minute(2).setSeconds(seconds);
+            window.getWritesBuilder().setCount(1000L * seconds);
+            window.addFailuresBuilder().setCount(2000);
+        }
+        assertThat(only("failing-requests", Severity.CRITICAL)).contains("in the last 10 s");
+    }
+
+    @Test
+    void shouldExplainFailuresByTheStateOfTheirOwnMember() {
+        minute(2).addFailuresBuilder().setCount(500);
+        vitals(3).setLeader(0);
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).doesNotContain("likely cause");
+        vitals(2).setLeader(0);
+        assertThat(diagnose(Detail.ROOT).getFindings(0).getEvidenceList())
+                .contains("likely cause: Member member2 has no contact with the leader");
+    }
+
+    @Test
+    void shouldNameACutFromEachSideAndFromTheThirdMember() {
+        link(2, 3).setRefused(true);
+        assertThat(only("network-cut", Severity.WARNING)).contains("between member2 and member3");
+        vitals(2).clearLinks();
+        silence(3);
+        link(1, 3).setRefused(true);
+        PeerLink.Builder witness = link(2, 3).setReached(true).setActive(true);
+        assertThat(only("network-cut", Severity.WARNING)).contains("between member1 and member3");
+        witness.setReached(false);
+        only("member-down", Severity.WARNING);
+    }
+
+    @Test
+    void shouldNotBlameTheNetworkForAStarvedMember() {
+        PeerLink.Builder link =
+                link(1, 2).setActive(true).setRoundTripMicros(300_000).setShortestTripMicros(30_000);
+        vitals(2).setProcessorWaitPercent(900);
+        assertThat(kinds()).isEmpty();
+        slow(minute(1).getWritesBuilder());
+        assertThat(kinds()).containsExactly("member-starved", "slow-requests");
+        link.setShortestTripMicros(200_000);
+        assertThat(kinds()).containsExactly("member-starved", "slow-network", "slow-requests");
+        link(2, 1).setActive(true).setShortestTripMicros(2000);
+        assertThat(kinds()).containsExactly("member-starved", "slow-requests");
+    }
+
+    @Test
+    void shouldNotTakeLateReportsForALostQuorum() {
+        silence(2).setTimedOut(true);
+        silence(3).setTimedOut(true);
+        vitals(1).setLeader(3);
+        assertThat(kinds()).containsExactly("member-stuck", "member-stuck");
+        vitals(1).setLeader(0);
+        assertThat(kinds()).startsWith("no-leader");
+    }
+
+    @Test
+    void shouldNameLostPacketsAndCostlyCallsOnlyWhileClientsSuffer() {
+        vitals(2).setSentSegments(1000).setResentSegments(100);
+        vitals(3).setSentSegments(100_000).setResentSegments(100);
+        Window.Builder window = minute(1);
+        for (CostlyCall call : CostlyCall.values()) {
+            window.addCostlyCallsBuilder().setText(call.text).setCount(call.least);
+        }
+        assertThat(kinds()).isEmpty();
+        slow(window.getWritesBuilder());
+        assertThat(kinds())
+                .containsExactly("frequent-logins", "large-requests", "large-requests", "packet-loss", "slow-requests");
+        window.addFailuresBuilder().setCount(500);
+        assertThat(diagnose(Detail.ROOT).getFindings(0).getEvidenceList())
+                .contains("likely cause: Clients of member1 log in again and again");
+    }
+
+    @Test
+    void shouldNameAStalledDiskAsTheCauseOfNoLeader() {
+        rows.forEach(row -> row.getReportBuilder().getVitalsBuilder().setLeader(0));
+        vitals(2).setLogBusyMillis(6000).setStall("etcd-log has made no progress for 6s");
+        vitals(2)
+                .addWarningsBuilder()
+                .setText("member is stalled; transferring")
+                .setCount(1);
+        assertThat(kinds()).containsExactly("no-leader", "slow-disk", "member-stuck");
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT)))
+                .containsSubsequence("likely cause: The disk of member2", "No recovery is needed", "disk for 6 s")
+                .doesNotContain("#lost-quorum");
+    }
+
+    @Test
+    void shouldFindOneStalledSyncAmongManyUnlessTheProcessHasPaused() {
+        Window.Builder window = minute(2).setLongestSyncMicros(8_192_000);
+        window.getSyncsBuilder().setCount(5000).setP50Micros(1000).setP99Micros(2000);
+        assertThat(only("slow-disk", Severity.WARNING)).contains("more than 4 s");
+        window.setPausedMillis(5000);
+        only("member-starved", Severity.WARNING);
+    }
+
+    @Test
+    void shouldNameTheHostThatHoldsTheDescriptors() {
+        vitals(2).setDescriptors(900).setDescriptorsMax(1024);
+        vitals(2).getBusiestHostBuilder().setCount(760).setDetail("127.0.0.77");
+        vitals(2)
+                .addWarningsBuilder()
+                .setText("refusing connections because file descriptors are running out")
+                .setCount(1);
+        assertThat(only("few-descriptors", Severity.CRITICAL)).contains("760 are connections from 127.0.0.77");
+    }
+
+    @Test
+    void shouldFindWatchersThatAreAheadOfTheWholeCluster() {
+        vitals(2).setRevision(10).setAwaitedRevision(51);
+        assertThat(kinds()).isEmpty();
+        vitals(2).setAwaitedRevision(52);
+        assertThat(only("future-watches", Severity.WARNING)).contains("revision 50", "from 52", "--bump-revision");
+    }
+
+    @Test
+    void shouldNotCountPlannedHandOvers() {
+        vitals(2).setInstance(7).setElections(9).setHandOvers(6);
+        assertThat(kinds()).isEmpty();
+    }
+
+    @Test
+    void shouldNotGuessTheFlagsOfASilentLeader() {
+        report(2).getBackupsBuilder().setIntervalSeconds(3600);
+        vitals(1).setLeader(3).setTerm(3);
+        silence(3);
+        assertThat(kinds()).containsExactly("member-down");
+    }
+
+    @Test
+    void shouldFindClocksAndLoggedTroubleAndPrintNoControlCharacters() {
+        row(3).setName("a\033[31m\u202e");
+        vitals(3).setTimeMillis(1000 * (NOW_SECONDS + 600));
+        assertThat(only("clock-drift", Severity.WARNING)).contains("a%1B[31m%E2%80%AE", "10 min ahead");
+        vitals(3).setTimeMillis(1000 * NOW_SECONDS);
+        vitals(2)
+                .addWarningsBuilder()
+                .setText("rejected connection on client endpoint")
+                .setCount(3)
+                .setDetail("expired\033");
+        assertThat(only("failing-tls", Severity.WARNING)).contains("(expired%1B)");
+    }
+
+    @Test
+    void shouldTellClustersApartThatShareTheirIds() {
+        vitals(1).setInstance(7);
+        Diagnosis one = diagnose(Detail.PUBLIC);
+        assertThat(Views.merge(Map.of("a", one, "b", one), List.of()).getFindingsList())
+                .isEmpty();
+        vitals(1).setInstance(8);
+        Diagnosis twin = diagnose(Detail.PUBLIC);
+        rows.subList(1, 3).clear();
+        vitals(1).setInstance(0);
+        Diagnosis forced = diagnose(Detail.PUBLIC);
+        Diagnosis others = one.toBuilder().setMember(2).setLeader(2).build();
+        for (Map<String, Diagnosis> views : List.of(Map.of("a", one, "b", twin), Map.of("a", forced, "b", others))) {
+            assertThat(Views.merge(views, List.of()).getFindingsList())
+                    .extracting(Finding::getKind)
+                    .containsExactly("several-clusters");
+        }
+    }
+
+    @Test
+    void shouldHaveAFindingForEachAlert() throws IOException {
+        record Fault(String alert, String kind, Runnable staging) {}
+        List<Fault> faults = List.of(
+                new Fault("etcdMembersDown", "member-down", () -> silence(3)),
+                new Fault("etcdInsufficientMembers", "no-leader", () -> {
+                    silence(1);
+                    silence(2);
+                }),
+                new Fault("etcdNoLeader", "member-cut-off", () -> vitals(2).setLeader(0)),
+                new Fault(
+                        "etcdHighNumberOfLeaderChanges",
+                        "frequent-elections",
+                        () -> vitals(2).setElections(4)),
+                new Fault(
+                        "etcdHighNumberOfFailedGRPCRequests",
+                        "failing-requests",
+                        () -> minute(2).addFailuresBuilder().setCount(3)),
+                new Fault(
+                        "etcdGRPCRequestsSlow",
+                        "slow-requests",
+                        () -> minute(2)
+                                .setSeconds(600)
+                                .getReadsBuilder()
+                                .setCount(1000)
+                                .setP99Micros(160_000)),
+                new Fault(
+                        "etcdMemberCommunicationSlow",
+                        "slow-network",
+                        () -> link(1, 2).setActive(true).setRoundTripMicros(160_000)),
+                new Fault(
+                        "etcdHighNumberOfFailedProposals",
+                        "failing-requests",
+                        () -> minute(2).setFailedProposals(301)),
+                new Fault(
+                        "etcdHighFsyncDurations",
+                        "slow-disk",
+                        () -> slow(vitals(2).getSyncsBuilder())),
+                new Fault(
+                        "etcdHighCommitDurations",
+                        "slow-disk",
+                        () -> slow(minute(2).getCommitsBuilder())),
+                new Fault(
+                        "etcdDatabaseQuotaLowSpace",
+                        "low-space",
+                        () -> report(2).setDbBytesInUse(96_000_000)),
+                new Fault("etcdExcessiveDatabaseGrowth", "fast-growth", () -> {
+                    vitals(2).setUncompactedMillis(700_000);
+                    report(2).setDbBytesInUse(10_000_000);
+                    minute(2).setSeconds(600).setGrowthBytes(5_000_000);
+                }),
+                new Fault(
+                        "etcdDatabaseHighFragmentationRatio",
+                        "fragmented",
+                        () -> report(2).setDbBytes(300_000_000)),
+                new Fault("cairnQueueNearlyFull", "full-queue", () -> vitals(2).addFullQueues("leases")),
+                new Fault(
+                        "cairnMemberDamaged", "member-damaged", () -> vitals(2).setScrubDamaged(true)),
+                new Fault("cairnScrubFailing", "member-damaged", () -> vitals(2).setScrubFailing(true)),
+                new Fault("cairnRepairStuck", "member-repairing", () -> row(2).setRepairing(true)),
+                new Fault("cairnBackupFailing", "stale-backups", () -> {
+                    report(1).getBackupsBuilder().setIntervalSeconds(3600);
+                    report(2).getBackupsBuilder().setUploadFailing(true);
+                }),
+                new Fault(
+                        "cairnBackupUploadLate",
+                        "stale-backups",
+                        () -> report(1)
+                                .getBackupsBuilder()
+                                .setUploadWindowSeconds(60)
+                                .setUploadAgeSeconds(421)),
+                new Fault("cairnAuditFailing", "failing-audit", () -> vitals(2).setAuditFailing(true)));
+        String rules = Files.readString(Path.of("../../deploy/prometheus/etcd-rules.yml"));
+        assertThat(Pattern.compile("- alert: (\\w+)").matcher(rules).results().map(alert -> alert.group(1)))
+                .hasSameElementsAs(faults.stream().map(Fault::alert).toList());
+        for (Fault fault : faults) {
+            rows.replaceAll(row -> sound(row.getId()));
+            vitals(2).setUptimeMillis(3_600_000);
+            fault.staging().run();
+            assertThat(kinds()).as(fault.alert()).contains(fault.kind());
+        }
+    }
+
+    @Test
+    void shouldDocumentEachKind() throws IOException {
+        assertThat(Files.readString(Path.of("../../docs/doctor.md")))
+                .contains(Stream.of(FindingKind.values())
+                        .map(kind -> "| [`" + kind.text() + "`]")
+                        .toList());
+    }
+
+    private void addClient(int member, String user, double writesPerSecond) {
+        ClientLoad load = ClientLoad.newBuilder()
+                .setMember(member)
+                .setAddress("127.0.0.77:500" + member)
+                .setUser(user)
+                .setWritesPerSecond(writesPerSecond)
+                .setRequestsPerSecond(writesPerSecond)
+                .build();
+        report(member).setClients(ClientLoads.ofMember(List.of(load), 3));
+    }
+
+    @Test
+    void shouldAddUpAUsersLoadOverAllMembers() {
+        addClient(1, "web", 80);
+        addClient(2, "batch", 60);
+        addClient(3, "batch", 60);
+        assertThat(kinds()).as("load alone").isEmpty();
+        slow(minute(1).getWritesBuilder());
+        assertThat(kinds()).containsExactly("slow-requests", "heavy-clients");
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT)))
+                .containsSubsequence(
+                        "user batch: 60 % of the load, 0 reads/s, 120 writes/s",
+                        "user web: 40 %", "127.0.0.77:5001 as web on member1");
+    }
+
+    @Test
+    void shouldShowEachCallerOnlyWhatItMaySee() {
+        addClient(1, "batch", 500);
+        usage.addGroupsBuilder().setPrefix(ByteString.copyFromUtf8("/jobs/"));
+        report(1).setDbBytesInUse(90_000_000);
+        vitals(2).addCertificatesBuilder().setSubject("CN=two").setNotAfterSeconds(1);
+        silence(3);
+        minute(1).addFailuresBuilder().setText("INTERNAL").setCount(5).setDetail("/secret");
+        vitals(1).addWarningsBuilder().setText("of a library").setCount(1);
+        vitals(1).addLinksBuilder().setMember(3).setError("127.0.0.9");
+        vitals(1).getWindowsBuilder(0).addCostlyCallsBuilder().setDetail("/large");
+        vitals(1).getBusiestHostBuilder().setDetail("leaker");
+        vitals(1).getFutureWatchesBuilder().setDetail("waiter");
+        String[] forRoot = {"/secret", "of a library", "batch", "127.0.0.77", "/jobs/", "/large", "leaker", "waiter"};
+        String[] forUsers = {"member1", "member3", "127.0.0.1", "127.0.0.9", "CN=two"};
+
+        assertThat(diagnose(Detail.ROOT).toString()).contains(forRoot).contains(forUsers);
+        assertThat(diagnose(Detail.USER).toString()).doesNotContain(forRoot).contains(forUsers);
+        assertThat(diagnose(Detail.PUBLIC).toString())
+                .doesNotContain(forRoot)
+                .doesNotContain(forUsers)
+                .contains("low-space", "member-down", "expiring-certificate");
+    }
+}

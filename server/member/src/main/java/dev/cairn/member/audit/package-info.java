@@ -1,9 +1,0 @@
-/**
- * The audit of one member: which calls it records, their lines with a chain of hashes, and the files. Start with
- * {@link dev.cairn.member.audit.AuditLog} and {@link dev.cairn.member.audit.AuditFormat}. Knows no transport. Callers
- * only queue records; one thread writes them.
- */
-@NullMarked
-package dev.cairn.member.audit;
-
-import org.jspecify.annotations.NullMarked;

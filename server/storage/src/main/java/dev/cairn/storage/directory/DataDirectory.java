@@ -1,0 +1,199 @@
+package dev.cairn.storage.directory;
+
+import dev.cairn.files.FileFailures;
+import dev.cairn.files.FileOwner;
+import dev.cairn.member.api.Runbook;
+import dev.cairn.member.api.StartException;
+import dev.cairn.storage.install.StoreRecovery;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A member's data directory, locked by this process.
+ *
+ * <pre>
+ * &lt;data-dir&gt;/member/          0700
+ *     lock                     locked while a server runs on the directory
+ *     wal/                     the log, in etcd's format
+ *         backup-link          which backups this cluster continues
+ *         forced               exists if the last restart had --force-new-cluster
+ *     snap/                    Raft snapshots, in etcd's format; databases received with them
+ *         db.taken-over        the imported database of an etcd that ran here before
+ *     lmdb/                    the store
+ *     lmdb.&lt;n&gt;.tmp/            a store that is being built; deleted after a crash
+ *     recovering               exists while etcdutl recover exchanges the files
+ *     before-recover-&lt;time&gt;/   the files that it has replaced
+ * </pre>
+ */
+public final class DataDirectory implements AutoCloseable {
+    /** While this file exists in the member's directory, old and new files may be mixed there. */
+    public static final String RECOVERING = "recovering";
+
+    private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
+    private static final Set<PosixFilePermission> PRIVATE = PosixFilePermissions.fromString("rwx------");
+    private static final long LOCK_NOTICE_SECONDS = 10;
+    private static final long LOCK_RETRY_MILLIS = 100;
+
+    private final Path member;
+    private final Path wal;
+    private final FileChannel lockFile;
+    private final FileLock lock;
+
+    private DataDirectory(Path member, Path wal, FileChannel lockFile, FileLock lock) {
+        this.member = member;
+        this.wal = wal;
+        this.lockFile = lockFile;
+        this.lock = lock;
+    }
+
+    /**
+     * Creates the directory if it does not exist, and waits without a time limit until no other process holds its lock.
+     */
+    public static DataDirectory open(Path dataDir, Path memberDir, Path walDir)
+            throws StartException, InterruptedException {
+        try {
+            createPrivate(dataDir);
+            Path member = createPrivate(memberDir);
+            createPrivate(member.resolve("snap"));
+            createPrivate(member.resolve("lmdb"));
+            FileChannel file = FileChannel.open(
+                    member.resolve("lock"),
+                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            DataDirectory directory = new DataDirectory(member, walDir, file, await(file, member));
+            if (Files.exists(member.resolve(RECOVERING))) {
+                directory.close();
+                throw new StartException("a recovery of the data directory was interrupted; finish it with"
+                        + " 'etcdutl recover --yes " + dataDir + "'; see " + Runbook.LOST_QUORUM.link());
+            }
+            return directory;
+        } catch (IOException e) {
+            throw new StartException("cannot access data directory: " + FileFailures.text(e), e);
+        }
+    }
+
+    /** Opens an existing directory. Fails if another process holds its lock. */
+    public static DataDirectory openNow(Path dataDir, Path memberDir, Path walDir) throws StartException, IOException {
+        FileChannel file =
+                FileChannel.open(memberDir.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileLock lock = null;
+        try {
+            lock = file.tryLock();
+        } catch (OverlappingFileLockException e) {
+            // Another thread of this process holds the lock.
+        }
+        if (lock == null) {
+            file.close();
+            throw new StartException(dataDir + " is in use by a server; stop it first");
+        }
+        return new DataDirectory(memberDir, walDir, file, lock);
+    }
+
+    public Path wal() {
+        return wal;
+    }
+
+    public Path snap() {
+        return member.resolve("snap");
+    }
+
+    public Path lmdb() {
+        return member.resolve("lmdb");
+    }
+
+    /** The database of an etcd that ran here. */
+    public Path etcdDatabase() {
+        return snap().resolve("db");
+    }
+
+    public boolean hasLog() throws IOException {
+        if (!Files.isDirectory(wal)) {
+            return false;
+        }
+        try (var files = Files.list(wal)) {
+            return files.anyMatch(file -> file.getFileName().toString().endsWith(".wal"));
+        }
+    }
+
+    public boolean hasStore() {
+        return hasStore(member);
+    }
+
+    /** Whether Cairn has run in the directory of a member, which need not exist or be locked. */
+    public static boolean hasStore(Path memberDir) {
+        return StoreRecovery.hasStore(memberDir.resolve("lmdb"));
+    }
+
+    /** Store and log must be closed. If root has run in another user's directory, that user gets the new files. */
+    @Override
+    public void close() throws IOException {
+        try {
+            for (Path directory : hasLog() ? List.of(wal, member) : List.of(member)) {
+                FileOwner owner = FileOwner.of(directory);
+                if (owner != null) {
+                    owner.give(directory);
+                }
+            }
+        } catch (IOException | DirectoryIteratorException e) {
+            LOG.atWarn()
+                    .setMessage("failed to give the files of root to the owner of the data directory; use chown -R")
+                    .addKeyValue("path", member)
+                    .addKeyValue("error", e.getMessage())
+                    .log();
+        }
+        lock.release();
+        lockFile.close();
+    }
+
+    private static Path createPrivate(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PRIVATE));
+        } else if (!Files.isWritable(directory)) {
+            throw new IOException(directory + " is not writable");
+        } else if (!Files.getPosixFilePermissions(directory).equals(PRIVATE)) {
+            LOG.atWarn()
+                    .setMessage("check file permission")
+                    .addKeyValue("dir", directory)
+                    .addKeyValue("recommended", "-rwx------")
+                    .log();
+        }
+        return directory;
+    }
+
+    private static FileLock await(FileChannel file, Path member) throws IOException, InterruptedException {
+        long started = System.nanoTime();
+        boolean noticed = false;
+        while (true) {
+            FileLock lock = null;
+            try {
+                lock = file.tryLock();
+            } catch (OverlappingFileLockException e) {
+                // Another server in this process holds the lock. Wait for it in the same way.
+            }
+            if (lock != null) {
+                return lock;
+            }
+            if (!noticed && System.nanoTime() - started > TimeUnit.SECONDS.toNanos(LOCK_NOTICE_SECONDS)) {
+                noticed = true;
+                LOG.atInfo()
+                        .setMessage("waiting for lock of data directory, which another server is using")
+                        .addKeyValue("path", member)
+                        .log();
+            }
+            TimeUnit.MILLISECONDS.sleep(LOCK_RETRY_MILLIS);
+        }
+    }
+}

@@ -1,0 +1,290 @@
+package dev.cairn.storage.directory;
+
+import dev.cairn.files.Directories;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.ConfStateFormat;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.V2StoreFormat;
+import dev.cairn.raft.message.ConfState;
+import dev.cairn.raft.message.HardState;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.snapshot.DatabaseWriter;
+import dev.cairn.storage.snapshot.SnapshotRestore;
+import dev.cairn.storage.snapshot.TableSource;
+import dev.cairn.storage.snapshot.WorkProgress;
+import dev.cairn.wal.SnapStore;
+import dev.cairn.wal.WalListener;
+import dev.cairn.wal.WalMetadata;
+import dev.cairn.wal.WalOptions;
+import dev.cairn.wal.WalWriter;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Creates a data directory from a snapshot, in etcd's layout. etcd can start on it, and so can this server, which
+ * imports it like any data directory of etcd. Used once, by one thread.
+ *
+ * <p><b>Crash.</b> All files are written to {@code member.restoring}, which is renamed to {@code member} when
+ * everything is durable. A directory with the temporary name is left over from a crash, and the next restore removes
+ * it. A log outside the data directory is written next to its final path in the same way, and is renamed last: this
+ * server refuses a directory without its log, whereas a log without its database would look like a new cluster.
+ */
+public final class RestoredDirectory {
+    private static final String MEMBER = "member";
+    private static final String UNFINISHED = ".restoring";
+    private static final String LOST_AND_FOUND = "lost+found";
+
+    /** The server's lock file has the same name, so the lock stays effective after the directory is renamed. */
+    private static final String LOCK = "lock";
+
+    private final Path dataDir;
+
+    /** The final path of the log if it is outside the member's directory; absolute. */
+    private final Optional<Path> elsewhere;
+
+    /** The path of the log relative to the member's directory. */
+    private final Path logInside;
+
+    private RestoredDirectory(Path dataDir, Optional<Path> elsewhere, Path logInside) {
+        this.dataDir = dataDir;
+        this.elsewhere = elsewhere;
+        this.logInside = logInside;
+    }
+
+    /**
+     * Chooses where to restore a member. Writes nothing yet.
+     *
+     * @param walDir the value of {@code --wal-dir}; if empty, the log is in the data directory
+     * @throws StartException with etcd's message when the directory is not empty or the log exists
+     */
+    public static RestoredDirectory at(Path dataDir, Optional<Path> walDir) throws StartException {
+        if (!isFree(dataDir)) {
+            throw notEmpty(dataDir);
+        }
+        Path member = absolute(dataDir).resolve(MEMBER);
+        if (walDir.isEmpty()) {
+            return new RestoredDirectory(dataDir, Optional.empty(), Path.of("wal"));
+        }
+        if (Files.exists(walDir.get(), LinkOption.NOFOLLOW_LINKS)) {
+            throw new StartException("wal-dir \"" + walDir.get() + "\" exists");
+        }
+        Path log = absolute(walDir.get());
+        if (member.startsWith(log)) {
+            throw new StartException("wal-dir \"" + walDir.get() + "\" must not contain the database");
+        }
+        return log.startsWith(member)
+                ? new RestoredDirectory(dataDir, Optional.empty(), member.relativize(log))
+                : new RestoredDirectory(dataDir, Optional.of(log), Path.of("wal"));
+    }
+
+    private static Path absolute(Path path) {
+        return path.toAbsolutePath().normalize();
+    }
+
+    private static StartException notEmpty(Path dataDir) {
+        return new StartException("data-dir \"" + dataDir + "\" not empty or could not be read");
+    }
+
+    /**
+     * Ignores the remains of another restore after a crash, and the directory that every new Linux file system
+     * contains.
+     */
+    private static boolean isFree(Path dataDir) {
+        if (!Files.exists(dataDir, LinkOption.NOFOLLOW_LINKS)) {
+            return true;
+        }
+        try (Stream<Path> files = Files.list(dataDir)) {
+            return files.map(file -> file.getFileName().toString())
+                    .allMatch(name -> name.equals(MEMBER + UNFINISHED) || name.equals(LOST_AND_FOUND));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** The final path of the log. */
+    public Path wal() {
+        return elsewhere.orElse(dataDir.resolve(MEMBER).resolve(logInside));
+    }
+
+    /** The final directory of the database. */
+    public Path snap() {
+        return dataDir.resolve(MEMBER).resolve("snap");
+    }
+
+    /**
+     * Creates the directory durably. After a failure, the files written so far are removed.
+     *
+     * @param content the content of the snapshot
+     * @param revisionBump see {@link SnapshotRestore}
+     * @return the length of the database
+     * @throws StartException when the directory is no longer free
+     */
+    public long write(TableSource content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
+            throws IOException, StartException {
+        return write(scratch -> content, cluster, revisionBump, progress);
+    }
+
+    /** A snapshot that needs room for files of its own, such as downloads. */
+    @FunctionalInterface
+    public interface Source extends Closeable {
+        /** @param scratch an empty, private directory; it is removed after {@link #close}, or by the next restore */
+        TableSource open(Path scratch) throws IOException;
+
+        /** What to add to the newest revision of the opened content, if that is not what the caller has asked for. */
+        default long revisionBump(long asked) {
+            return asked;
+        }
+
+        /** Adds files to the directory of the new log. Called after {@link #close}. */
+        default void addTo(Path log) throws IOException {}
+
+        @Override
+        default void close() throws IOException {}
+    }
+
+    /** Like {@link #write(TableSource, RestoredCluster, long, WorkProgress)}. Opens and closes the source. */
+    public long write(Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
+            throws IOException, StartException {
+        boolean isNew = !Files.exists(dataDir);
+        Directories.createPrivate(dataDir);
+        Path unfinished = dataDir.resolve(MEMBER + UNFINISHED);
+        Directories.createPrivate(unfinished);
+        try (FileChannel lockFile = FileChannel.open(
+                unfinished.resolve(LOCK),
+                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+            // Released when the file is closed, even if its directory has been renamed.
+            lock(lockFile);
+            if (!isFree(dataDir)) {
+                // Another restore has finished since the first check.
+                throw notEmpty(dataDir);
+            }
+            try {
+                return make(unfinished, content, cluster, revisionBump, progress);
+            } catch (IOException | RuntimeException e) {
+                cleanUp(unfinished, isNew, e);
+                throw e;
+            }
+        }
+    }
+
+    /** Removes the files written so far, as far as possible. */
+    private void cleanUp(Path unfinished, boolean isNew, Exception reason) {
+        try {
+            Directories.deleteTree(unfinished);
+            if (elsewhere.isPresent()) {
+                Directories.deleteTree(unfinished(elsewhere.get()));
+            }
+            if (isNew && isFree(dataDir)) {
+                Files.deleteIfExists(dataDir);
+            }
+        } catch (IOException e) {
+            // The remaining files have a name that no server uses.
+            reason.addSuppressed(e);
+        }
+    }
+
+    private void lock(FileChannel file) throws IOException, StartException {
+        FileLock lock = null;
+        try {
+            lock = file.tryLock();
+        } catch (OverlappingFileLockException e) {
+            // Another thread of this process holds the lock.
+        }
+        if (lock == null) {
+            throw new StartException("another restore is creating \"" + dataDir + "\"");
+        }
+    }
+
+    private long make(
+            Path unfinished, Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
+            throws IOException {
+        removeContent(unfinished);
+        Path snap = unfinished.resolve("snap");
+        Directories.createPrivate(snap);
+        List<Member> members = cluster.members();
+        long index = members.size();
+        long term = FoundingLog.TERM;
+        Path scratch = unfinished.resolve("scratch");
+        Directories.createPrivate(scratch);
+        long bytes;
+        try (content) {
+            TableSource opened = content.open(scratch);
+            bytes = DatabaseWriter.write(
+                    new SnapshotRestore(members, index, term, content.revisionBump(revisionBump)).restored(opened),
+                    snap.resolve("db"),
+                    progress);
+        }
+        Directories.deleteTree(scratch);
+
+        Cluster.View view = new Cluster.View(members, Set.of(), null, null);
+        ConfState confState = ConfStateFormat.confState(view);
+        SnapshotMetadata place = new SnapshotMetadata(confState, index, term);
+        new SnapStore(snap).save(new Snapshot(V2StoreFormat.encode(view), place));
+        Path log = elsewhere.map(RestoredDirectory::unfinished).orElse(unfinished.resolve(logInside));
+        Directories.deleteTree(log);
+        Directories.createPrivate(log);
+        WalMetadata metadata = new WalMetadata(
+                cluster.identity().memberId(), cluster.identity().clusterId());
+        // Every member has voted for the first one, as in a directory made by etcd's tool.
+        HardState state = new HardState(term, members.get(0).id(), index);
+        try (WalWriter wal = WalWriter.create(
+                log, metadata, FoundingLog.entries(members), state, WalOptions.of(Runnable::run, WalListener.NONE))) {
+            wal.saveSnapshot(place);
+        }
+        content.addTo(log);
+        sync(snap);
+        sync(unfinished);
+        Files.move(unfinished, dataDir.resolve(MEMBER), StandardCopyOption.ATOMIC_MOVE);
+        sync(dataDir);
+        syncParent(dataDir);
+        if (elsewhere.isPresent()) {
+            Files.move(log, elsewhere.get(), StandardCopyOption.ATOMIC_MOVE);
+            syncParent(elsewhere.get());
+        }
+        return bytes;
+    }
+
+    private static Path unfinished(Path directory) {
+        return directory.resolveSibling(directory.getFileName() + UNFINISHED);
+    }
+
+    /** Removes everything except the lock file, which this process has locked. */
+    private static void removeContent(Path unfinished) throws IOException {
+        try (Stream<Path> files = Files.list(unfinished)) {
+            for (Path file : files.toList()) {
+                if (!file.getFileName().toString().equals(LOCK)) {
+                    Directories.deleteTree(file);
+                }
+            }
+        }
+    }
+
+    private static void sync(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    private static void syncParent(Path path) throws IOException {
+        Path parent = path.toAbsolutePath().getParent();
+        if (parent != null) {
+            sync(parent);
+        }
+    }
+}

@@ -1,0 +1,331 @@
+package dev.cairn.storage.install;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.UserTokens;
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.files.Directories;
+import dev.cairn.files.DiskReserve;
+import dev.cairn.lease.ExpirySink;
+import dev.cairn.lease.Lessor;
+import dev.cairn.lease.LessorOptions;
+import dev.cairn.member.apply.Alarms;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.snapshot.ReceivedStores;
+import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.Tables;
+import dev.cairn.mvcc.snapshot.StoreReplacement;
+import dev.cairn.peers.SnapshotSink;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.wal.SnapStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives databases that leaders send to this member. Each database is written to {@code member/snap}, synced,
+ * imported into a new store next to the current one, and checked, all before its message is passed to the Raft core. So
+ * the slow work is done when the core receives the message, and an invalid database can still be rejected to its
+ * sender.
+ *
+ * <p>Thread-safe. {@link #receive} and its sinks block and run on the transport's executor; {@link #take} runs on the
+ * apply loop.
+ *
+ * <p><b>Bounds.</b> One import at a time; senders of further databases wait. At most {@link #PREPARED_MAX} stores wait
+ * until the core has accepted their message. Beyond that the oldest is deleted, and is imported again from its file if
+ * it is needed after all.
+ */
+public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
+    private static final int PREPARED_MAX = 2;
+
+    private final MemberIdentity identity;
+    private final SnapStore files;
+    private final Path snap;
+    private final Listener listener;
+    private final StagingStores staging;
+    private final AtomicLong lastTemporary = new AtomicLong();
+
+    /** Held during an import. */
+    private final Object importing = new Object();
+
+    private final Executor removing;
+
+    /** By index; guarded by itself. */
+    private final NavigableMap<Long, Prepared> prepared = new TreeMap<>();
+
+    /** The smallest index in the map. Written while the map is locked. */
+    private volatile long leastPrepared = Long.MAX_VALUE;
+
+    private boolean closed;
+
+    private record Prepared(StoreReplacement store, Path directory) {
+        void remove() {
+            store.close();
+            try {
+                StagingStores.remove(directory);
+            } catch (IOException e) {
+                // The next start removes the directory.
+                LOG.atWarn()
+                        .setMessage("failed to remove unused store")
+                        .addKeyValue("path", directory)
+                        .setCause(e)
+                        .log();
+            }
+        }
+    }
+
+    /**
+     * @param snap the directory for databases until they are applied
+     * @param member the directory in which stores are built
+     * @param stores returns the options of a store in one of its subdirectories
+     * @param removing runs the removal of stores that are not needed
+     */
+    public IncomingSnapshots(
+            MemberIdentity identity,
+            SnapStore files,
+            Path snap,
+            Path member,
+            Function<Path, StoreOptions> stores,
+            Executor removing,
+            Listener listener) {
+        this.removing = removing;
+        this.identity = identity;
+        this.files = files;
+        this.snap = snap;
+        this.staging = new StagingStores(member, stores);
+        this.listener = listener;
+    }
+
+    /** Starts to receive a database. */
+    public SnapshotSink receive(Message message) throws IOException {
+        Snapshot snapshot = message.snapshot();
+        if (snapshot == null || snapshot.isEmpty()) {
+            throw new IOException("message has no snapshot");
+        }
+        return new Sink(snapshot.metadata());
+    }
+
+    private final class Sink implements SnapshotSink {
+        private final SnapshotMetadata metadata;
+        private final Path temporary;
+        private final FileChannel channel;
+        private final DiskReserve reserve = DiskReserve.before(snap, 0);
+        private final long begunNanos = System.nanoTime();
+
+        Sink(SnapshotMetadata metadata) throws IOException {
+            this.metadata = metadata;
+            // Files with this prefix are removed at the next start.
+            temporary = snap.resolve("tmp" + lastTemporary.incrementAndGet());
+            channel = FileChannel.open(
+                    temporary,
+                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        }
+
+        @Override
+        public void write(ByteBuffer bytes) throws IOException {
+            reserve.take(bytes.remaining());
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+        }
+
+        @Override
+        public void commit() throws IOException {
+            try {
+                long syncing = System.nanoTime();
+                channel.force(true);
+                listener.databaseSynced(System.nanoTime() - syncing);
+                channel.close();
+                // The file gets its final name only after the checks, because the log may already refer to an earlier
+                // transfer of the same snapshot.
+                Prepared fresh = prepare(temporary, metadata);
+                try {
+                    Files.move(temporary, files.databaseFile(metadata.index()), StandardCopyOption.ATOMIC_MOVE);
+                    FailPoint.SNAP_DB_RENAME_BEFORE_DIR_SYNC.hit();
+                    FailPoint.SNAP_DB_DIR_SYNC_ERROR.fail(IOException::new);
+                    Directories.sync(snap);
+                } catch (IOException e) {
+                    fresh.remove();
+                    throw e;
+                }
+                keep(fresh);
+                listener.databaseSaved(System.nanoTime() - begunNanos);
+            } catch (IOException | RuntimeException e) {
+                abort();
+                throw e;
+            }
+        }
+
+        @Override
+        public void abort() {
+            try {
+                channel.close();
+                Files.deleteIfExists(temporary);
+            } catch (IOException e) {
+                LOG.atWarn()
+                        .setMessage("failed to remove incomplete database snapshot")
+                        .addKeyValue("path", temporary)
+                        .setCause(e)
+                        .log();
+            }
+        }
+    }
+
+    /** Imports the database of a snapshot into a new store. */
+    private Prepared prepare(Path database, SnapshotMetadata metadata) throws IOException {
+        synchronized (importing) {
+            Path directory = staging.create();
+            StoreReplacement store = null;
+            boolean sound = false;
+            try {
+                DatabaseImport.run(database, staging.options(directory), LoggedMembers.of(metadata));
+                store = StoreReplacement.open(staging.options(directory));
+                check(database, store, metadata);
+                sound = true;
+                return new Prepared(store, directory);
+            } catch (IllegalStateException | IllegalArgumentException | UncheckedIOException e) {
+                throw new IOException("invalid database " + database + ": " + e.getMessage(), e);
+            } finally {
+                if (!sound) {
+                    if (store != null) {
+                        store.close();
+                    }
+                    StagingStores.remove(directory);
+                }
+            }
+        }
+    }
+
+    /** Checks that all parts can be restored from the store, so that nothing fails once it is in use. */
+    private void check(Path database, StoreReplacement store, SnapshotMetadata metadata) throws IOException {
+        AppliedState applied = store.applied();
+        if (applied.index() != metadata.index() || applied.term() != metadata.term()) {
+            throw new IOException("database " + database + " has applied index " + applied.index() + " and term "
+                    + applied.term() + ", but the snapshot has index " + metadata.index() + " and term "
+                    + metadata.term());
+        }
+        Tables tables = store.tables();
+        Cluster.View members = new Cluster(identity, tables).view();
+        if (members.members().isEmpty()) {
+            throw new IOException("database " + database + " has no members");
+        }
+        new Alarms(tables);
+        new Lessor(tables, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime()).restore();
+        new AuthStore(tables, ByteString::copyFromUtf8, UserTokens.STATELESS).restore();
+    }
+
+    private void keep(Prepared fresh) {
+        List<Prepared> superfluous = new ArrayList<>();
+        synchronized (prepared) {
+            if (closed) {
+                superfluous.add(fresh);
+            } else {
+                Prepared before = prepared.put(fresh.store().applied().index(), fresh);
+                if (before != null) {
+                    superfluous.add(before);
+                }
+                while (prepared.size() > PREPARED_MAX) {
+                    superfluous.add(prepared.pollFirstEntry().getValue());
+                }
+                noteLeast();
+            }
+        }
+        superfluous.forEach(Prepared::remove);
+    }
+
+    /**
+     * Returns the store for a snapshot that the core has accepted; the caller closes it. Deletes the stores of earlier
+     * snapshots. Apply loop only.
+     *
+     * @throws IOException when there is no such store and it cannot be imported again
+     */
+    @Override
+    public StoreReplacement take(SnapshotMetadata metadata) throws IOException {
+        Prepared found;
+        List<Prepared> superfluous;
+        synchronized (prepared) {
+            found = prepared.remove(metadata.index());
+            NavigableMap<Long, Prepared> earlier = prepared.headMap(metadata.index(), false);
+            superfluous = List.copyOf(earlier.values());
+            earlier.clear();
+            noteLeast();
+        }
+        superfluous.forEach(Prepared::remove);
+        if (found == null) {
+            found = prepare(files.databaseFile(metadata.index()), metadata);
+        }
+        return found.store();
+    }
+
+    private void noteLeast() {
+        leastPrepared = prepared.isEmpty() ? Long.MAX_VALUE : prepared.firstKey();
+    }
+
+    /**
+     * An entry has been applied, so the core no longer accepts snapshots up to its index. Apply loop only; does not
+     * block.
+     */
+    @Override
+    public void onApplied(long index) {
+        if (index < leastPrepared) {
+            return;
+        }
+        List<Prepared> overtaken;
+        synchronized (prepared) {
+            NavigableMap<Long, Prepared> earlier = prepared.headMap(index, true);
+            overtaken = List.copyOf(earlier.values());
+            earlier.clear();
+            noteLeast();
+        }
+        try {
+            removing.execute(() -> overtaken.forEach(Prepared::remove));
+        } catch (RejectedExecutionException e) {
+            // The member is stopping. The next start removes them.
+            LOG.atDebug()
+                    .setMessage("member is stopping; unused stores are removed at the next start")
+                    .log();
+        }
+    }
+
+    /** The store durably includes this entry, so databases up to it are no longer needed. */
+    @Override
+    public void installed(long index) throws IOException {
+        files.purgeDatabases(index + 1);
+    }
+
+    /** Closes and deletes the prepared stores. */
+    @Override
+    public void close() {
+        List<Prepared> left;
+        synchronized (prepared) {
+            closed = true;
+            left = List.copyOf(prepared.values());
+            prepared.clear();
+            noteLeast();
+        }
+        left.forEach(Prepared::remove);
+    }
+}

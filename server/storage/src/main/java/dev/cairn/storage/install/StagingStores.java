@@ -1,0 +1,87 @@
+package dev.cairn.storage.install;
+
+import dev.cairn.files.Directories;
+import dev.cairn.mvcc.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The directories in which new stores are built: {@code member/lmdb.<n>.tmp}. They are on the same file system as the
+ * member's store, so that a rename can replace it. Directories that exist at start are left over from a crash and are
+ * removed. Thread-safe.
+ */
+final class StagingStores {
+    private static final String PREFIX = "lmdb.";
+    private static final String SUFFIX = ".tmp";
+    static final String DATA_FILE = "data.mdb";
+
+    private final Path member;
+    private final Function<Path, StoreOptions> options;
+    private final AtomicLong last = new AtomicLong();
+
+    /**
+     * @param member the directory that contains the directory of the member's store
+     * @param options returns the options of a store in the given directory
+     */
+    StagingStores(Path member, Function<Path, StoreOptions> options) {
+        this.member = member;
+        this.options = options;
+    }
+
+    /** Creates a new, empty directory. */
+    Path create() throws IOException {
+        Path directory = member.resolve(PREFIX + last.incrementAndGet() + SUFFIX);
+        remove(directory);
+        return Files.createDirectory(
+                directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
+
+    StoreOptions options(Path directory) {
+        return options.apply(directory);
+    }
+
+    /** Removes all staging directories. Call at start, when none is in use. */
+    void removeAll() throws IOException {
+        List<Path> found;
+        try (Stream<Path> files = Files.list(member)) {
+            found = files.filter(file -> {
+                        String name = file.getFileName().toString();
+                        return name.startsWith(PREFIX) && name.endsWith(SUFFIX);
+                    })
+                    .toList();
+        }
+        for (Path directory : found) {
+            remove(directory);
+        }
+    }
+
+    /** Removes a directory with its files. It must not contain directories. */
+    static void remove(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                Files.deleteIfExists(file);
+            }
+        } catch (NoSuchFileException e) {
+            return;
+        }
+        Files.deleteIfExists(directory);
+    }
+
+    /**
+     * Replaces a closed store, or none, with another closed and durable store. After a crash, the directory holds one
+     * or the other.
+     */
+    static void move(Path from, Path to) throws IOException {
+        Files.move(from.resolve(DATA_FILE), to.resolve(DATA_FILE), StandardCopyOption.ATOMIC_MOVE);
+        Directories.sync(to);
+        remove(from);
+    }
+}

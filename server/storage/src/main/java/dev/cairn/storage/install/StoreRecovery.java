@@ -1,0 +1,291 @@
+package dev.cairn.storage.install;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import dev.cairn.bbolt.BoltException;
+import dev.cairn.files.Directories;
+import dev.cairn.files.FileFailures;
+import dev.cairn.files.RetiredFile;
+import dev.cairn.member.api.DamagedMemberException;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.api.V2Entry;
+import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.InvalidContentException;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.IdSet;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.scrub.LastRun;
+import dev.cairn.wal.EntrySink;
+import dev.cairn.wal.SnapStore;
+import dev.cairn.wal.WalException;
+import dev.cairn.wal.WalReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Optional;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings the store of a restarting member at least to the index at which its log begins. Used once, by the thread that
+ * starts the member and holds the lock of the data directory.
+ *
+ * <p><b>A data directory of etcd</b> has its database in {@code member/snap/db}. It is imported and renamed to
+ * {@link #SET_ASIDE}, so that etcd does not find it: an etcd that started on it again would find a log with later
+ * entries. The log and the {@code .snap} files stay as they are, because their formats are the same.
+ *
+ * <p><b>A received snapshot</b> may have been recorded in the log without having replaced the store when the process
+ * ended. It is then imported from its file.
+ *
+ * <p>In both cases the new store is built in a separate directory and moved into place by a rename when it is complete
+ * and durable. After an earlier crash, the next start begins again.
+ */
+public final class StoreRecovery {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreRecovery.class);
+
+    /** The name of etcd's database, and its name after it has been imported. */
+    private static final String DATABASE = "db";
+
+    private static final String SET_ASIDE = "db.taken-over";
+
+    private static final String V2_KEYS = "1";
+
+    private final Path wal;
+    private final Path snap;
+    private final Path lmdb;
+    private final SnapStore files;
+    private final StagingStores staging;
+    private final LastRun lastRun;
+
+    /**
+     * @param lmdb the directory of the store, which may not exist yet
+     * @param stores returns the options of a store that is built in the given directory
+     */
+    public StoreRecovery(Path wal, Path snap, Path lmdb, Function<Path, StoreOptions> stores) {
+        this.wal = wal;
+        this.snap = snap;
+        this.lmdb = lmdb;
+        this.files = new SnapStore(snap);
+        Path member = lmdb.getParent();
+        if (member == null) {
+            throw new IllegalArgumentException("store has no parent directory: " + lmdb);
+        }
+        this.staging = new StagingStores(member, stores);
+        this.lastRun = new LastRun(member, wal);
+    }
+
+    /**
+     * Opens the store, after creating or replacing it if necessary.
+     *
+     * @param start the newest snapshot record in the log from which a member may start
+     * @throws StartException when there is no store and none can be created
+     */
+    public MvccStore open(StoreOptions options, SnapshotMetadata start) throws IOException, StartException {
+        files.removeTemporaries();
+        staging.removeAll();
+        if (Files.exists(snap.resolve(DATABASE))) {
+            checkNotInUse(start);
+            if (!hasStore(lmdb)) {
+                takeOver(start);
+                setAside();
+            } else {
+                retireDatabase(options, start);
+            }
+        } else if (!hasStore(lmdb)) {
+            throw lastRun.missing("data directory has a WAL (" + wal + ") but no store (" + lmdb + ")");
+        }
+        MvccStore store = MvccStore.open(options);
+        long applied = store.appliedState().index();
+        Path received = files.databaseFile(start.index());
+        if (applied >= start.index() || !Files.exists(received)) {
+            return store;
+        }
+        store.close();
+        LOG.atInfo()
+                .setMessage("importing received snapshot that is newer than the store")
+                .addKeyValue("snapshot-index", start.index())
+                .addKeyValue("applied-index", applied)
+                .log();
+        importReceived(received, start);
+        RetiredFile.deleteIfExists(received);
+        return MvccStore.open(options);
+    }
+
+    /** Whether the directory of a store, which need not exist, has one. A lock file alone is none. */
+    public static boolean hasStore(Path lmdb) {
+        return Files.exists(lmdb.resolve(StagingStores.DATA_FILE));
+    }
+
+    private void takeOver(SnapshotMetadata start) throws IOException, StartException {
+        LOG.atInfo()
+                .setMessage("taking over the data directory of etcd")
+                .addKeyValue("database", snap.resolve(DATABASE))
+                .log();
+        LoggedMembers members = readLog(start);
+        checkNoV2Keys();
+        Path database = snap.resolve(DATABASE);
+        long applied = DatabaseImport.summary(database).appliedIndex();
+        if (applied < start.index()) {
+            // A snapshot was recorded in the log, but etcd ended before it had renamed the database received with it.
+            Path received = files.databaseFile(start.index());
+            if (!Files.exists(received)) {
+                throw new StartException("database " + database + " has applied index " + applied + ", but the WAL in "
+                        + wal + " starts after index " + start.index() + " and " + received
+                        + " is missing: database and WAL do not match");
+            }
+            database = received;
+        }
+        long index = Math.max(applied, start.index());
+        importDatabase(database, index, members.at(index));
+    }
+
+    /** A running etcd holds the locks of its log. */
+    private void checkNotInUse(SnapshotMetadata start) throws IOException, StartException {
+        try {
+            WalReader.openForAppend(wal, start.index(), start.term()).close();
+        } catch (WalException.Locked e) {
+            throw new StartException(
+                    "data directory is in use by another process, possibly etcd: " + e.getMessage(), e);
+        }
+    }
+
+    /** Keys of the v2 API are only in the log until the next snapshot. */
+    private LoggedMembers readLog(SnapshotMetadata start) throws IOException, StartException {
+        LoggedMembers members = new LoggedMembers(start);
+        V2Writes v2 = new V2Writes(members);
+        try (WalReader reader = WalReader.open(wal, start.index(), start.term())) {
+            reader.read(v2);
+        } catch (WalException.Torn e) {
+            // The torn end is repaired later. Nothing in it was acknowledged.
+        }
+        if (v2.found) {
+            throw new StartException("the log contains writes of the v2 API, whose keys would be lost; with etcd 3.5,"
+                    + " copy or remove the keys, then restart it once with --snapshot-count=1");
+        }
+        return members;
+    }
+
+    /** Looks for writes of the v2 API, and passes all entries on. */
+    private static final class V2Writes implements EntrySink {
+        private final EntrySink next;
+        private boolean found;
+
+        V2Writes(EntrySink next) {
+            this.next = next;
+        }
+
+        @Override
+        public void entry(Entry entry) {
+            V2Entry request = V2Entry.of(entry);
+            found |= request != null && request.writesKey();
+            next.entry(entry);
+        }
+
+        @Override
+        public void restart() {
+            found = false;
+            next.restart();
+        }
+    }
+
+    /** The snapshot files contain the keys of the v2 API, which this server does not support. */
+    private void checkNoV2Keys() throws IOException, StartException {
+        Optional<Snapshot> newest = files.loadNewest(WalReader.validSnapshots(wal));
+        if (newest.isEmpty() || newest.get().data().isEmpty()) {
+            return;
+        }
+        boolean found;
+        try {
+            JsonObject tree =
+                    JsonParser.parseString(newest.get().data().toStringUtf8()).getAsJsonObject();
+            JsonElement keys =
+                    tree.getAsJsonObject("Root").getAsJsonObject("Children").get(V2_KEYS);
+            JsonElement children = keys == null ? null : keys.getAsJsonObject().get("Children");
+            found = children != null
+                    && children.isJsonObject()
+                    && children.getAsJsonObject().size() > 0;
+        } catch (JsonParseException | IllegalStateException | NullPointerException | ClassCastException e) {
+            throw new StartException("newest snapshot file in " + snap + " has no valid v2 store: " + e, e);
+        }
+        if (found) {
+            throw new StartException("data directory contains keys of the v2 API, which is not supported since 3.6;"
+                    + " remove them with an older etcd first");
+        }
+    }
+
+    /**
+     * There is a store as well as a database. After an interrupted import or export, both end at the same entry. In any
+     * other case a person must choose.
+     */
+    private void retireDatabase(StoreOptions options, SnapshotMetadata start) throws IOException, StartException {
+        Path database = snap.resolve(DATABASE);
+        DatabaseImport.Summary summary = DatabaseImport.summary(database);
+        if (summary.isEmpty()) {
+            // An etcd was started here without an export, and has failed.
+            Files.delete(database);
+            return;
+        }
+        long ofDatabase = summary.appliedIndex();
+        long ofStore;
+        try (MvccStore store = MvccStore.open(options)) {
+            ofStore = store.appliedState().index();
+        }
+        boolean importedReceived = ofDatabase < ofStore && Files.exists(files.databaseFile(ofStore));
+        if (ofDatabase != ofStore && !(importedReceived && ofStore == start.index())) {
+            String cause = ofDatabase > ofStore
+                    ? "etcd has used this data directory since the store was created"
+                    : "the database was restored or copied into this data directory";
+            throw new StartException("database " + database + " has applied index " + ofDatabase + ", but the store in "
+                    + lmdb + " has " + ofStore + ": " + cause + "; keep the one that belongs to the log in " + wal
+                    + ", and move the other away");
+        }
+        setAside();
+    }
+
+    /** The file was imported once when it arrived, so content that cannot be imported now has been damaged since. */
+    private void importReceived(Path database, SnapshotMetadata snapshot) throws IOException, DamagedMemberException {
+        try {
+            importDatabase(database, snapshot.index(), LoggedMembers.of(snapshot));
+        } catch (IOException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            if (cause instanceof BoltException || cause instanceof InvalidContentException) {
+                throw new DamagedMemberException(FileFailures.text(e));
+            }
+            throw e;
+        }
+    }
+
+    private void importDatabase(Path database, long index, IdSet members) throws IOException {
+        Path directory = staging.create();
+        AppliedState applied = DatabaseImport.run(database, staging.options(directory), members);
+        if (applied.index() != index) {
+            throw new IOException(
+                    "database " + database + " has applied index " + applied.index() + ", expected " + index);
+        }
+        StagingStores.move(directory, lmdb);
+    }
+
+    private void setAside() throws IOException {
+        Path to = snap.resolve(SET_ASIDE);
+        // The database of an earlier import is the operator's to delete.
+        for (int number = 1; Files.exists(to); number++) {
+            Path earlier = snap.resolve(SET_ASIDE + "." + number);
+            if (!Files.exists(earlier)) {
+                Files.move(to, earlier, StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+        Files.move(snap.resolve(DATABASE), to, StandardCopyOption.ATOMIC_MOVE);
+        Directories.sync(snap);
+        LOG.atInfo()
+                .setMessage("moved imported etcd database aside; it can be deleted")
+                .addKeyValue("path", to)
+                .log();
+    }
+}

@@ -1,0 +1,229 @@
+package dev.cairn.storage.quorum;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.files.Directories;
+import dev.cairn.storage.directory.DataDirectory;
+import dev.cairn.storage.snapshot.WorkProgress;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces the files of a member by new ones, and keeps the old. Confined to the thread that holds the member's lock.
+ *
+ * <pre>
+ * &lt;data-dir&gt;/member/
+ *     recovering                        the commit record: the name of the next directory, and the path of the log
+ *     before-recover-&lt;time&gt;/member/     the old files, as a data directory
+ *     recovered/                        the new files, until they are in place
+ *         old/                          collects the old files; renamed when it has them all
+ * </pre>
+ *
+ * <p>A log outside {@code member/wal} is exchanged in the same way within its own directory. Neither directory is
+ * renamed: it may be a mount point, and a server that finds no {@code member} would found an empty cluster.
+ *
+ * <p><b>Crash.</b> Before the commit record exists, a server finds the old files. While it exists, no server starts,
+ * and {@link #finish} continues from any step.
+ */
+public final class FileExchange {
+    private static final String SET_ASIDE = "before-recover-";
+    private static final String STAGED = "recovered";
+    private static final String OLD = "old";
+    private static final String LOCK = "lock";
+    private static final String LOST_AND_FOUND = "lost+found";
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
+
+    private final Path member;
+    private final Path wal;
+    private final String setAside;
+
+    /** The number of steps so far, for the progress. */
+    private int steps;
+
+    private FileExchange(Path member, Path wal, String setAside) {
+        this.member = member;
+        this.wal = wal;
+        this.setAside = setAside;
+    }
+
+    static FileExchange create(Path dataDir, Path wal) {
+        return new FileExchange(
+                member(dataDir), wal.toAbsolutePath().normalize(), SET_ASIDE + TIME.format(Instant.now()));
+    }
+
+    /** The exchange that was committed in this data directory and not finished; empty if there is none. */
+    public static Optional<FileExchange> interrupted(Path dataDir) throws IOException {
+        Path member = member(dataDir);
+        Path record = member.resolve(DataDirectory.RECOVERING);
+        if (!Files.exists(record)) {
+            return Optional.empty();
+        }
+        List<String> lines = Files.readAllLines(record);
+        if (lines.size() != 2 || !lines.get(0).startsWith(SET_ASIDE)) {
+            throw new IOException(record + " is damaged");
+        }
+        return Optional.of(new FileExchange(member, member.resolve(lines.get(1)), lines.get(0)));
+    }
+
+    private static Path member(Path dataDir) {
+        return dataDir.toAbsolutePath().normalize().resolve("member");
+    }
+
+    private boolean isLogSeparate() {
+        return !wal.equals(member.resolve("wal")) || Files.isSymbolicLink(wal);
+    }
+
+    /** Moves the files of a restored member next to those that they replace. */
+    void stage(Path restored) throws IOException {
+        Path staged = createStage(member);
+        FailPoint.RECOVER_BEFORE_STAGE.hit();
+        Files.move(restored.resolve("snap"), staged.resolve("snap"), ATOMIC_MOVE);
+        // A server that waits for the lock has created this directory before, and expects it.
+        Directories.createPrivate(staged.resolve("lmdb"));
+        FailPoint.RECOVER_BEFORE_STAGE.hit();
+        if (isLogSeparate()) {
+            Path stagedLog = createStage(wal);
+            for (Path file : list(restored.resolve("wal"))) {
+                // A copy, because the log may be on another disk.
+                syncFile(Files.copy(file, stagedLog.resolve(file.getFileName())));
+            }
+            handOver(stagedLog);
+            Directories.sync(stagedLog);
+            Directories.sync(wal);
+        } else {
+            Files.move(restored.resolve("wal"), staged.resolve("wal"), ATOMIC_MOVE);
+        }
+        handOver(staged);
+        handOver(member.resolve(LOCK));
+        Directories.sync(staged);
+        Directories.sync(member);
+    }
+
+    private static Path createStage(Path directory) throws IOException {
+        Path staged = directory.resolve(STAGED);
+        Directories.deleteTree(staged);
+        Directories.createPrivate(staged.resolve(OLD));
+        return staged;
+    }
+
+    /** Gives files to the owner of the member, because the tool often runs as root and the server does not. */
+    private void handOver(Path root) throws IOException {
+        PosixFileAttributes wanted = Files.readAttributes(member, PosixFileAttributes.class);
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.toList()) {
+                PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
+                if (view.getOwner().getName().equals("root") && !view.getOwner().equals(wanted.owner())) {
+                    view.setOwner(wanted.owner());
+                    view.setGroup(wanted.group());
+                }
+            }
+        }
+    }
+
+    /** Decides durably that the staged files replace the old ones. */
+    void commit() throws IOException {
+        // Relative where possible, so that the directory may be mounted elsewhere for the next attempt.
+        Path log = wal.startsWith(member) ? member.relativize(wal) : wal;
+        Path temporary = member.resolve(DataDirectory.RECOVERING + ".tmp");
+        syncFile(Files.write(temporary, List.of(setAside, log.toString())));
+        FailPoint.RECOVER_BEFORE_COMMIT.hit();
+        Files.move(temporary, member.resolve(DataDirectory.RECOVERING), ATOMIC_MOVE);
+        Directories.sync(member);
+    }
+
+    /** Completes the committed exchange. Returns the directories with the old files. */
+    public List<Path> finish(WorkProgress progress) throws IOException {
+        List<Path> kept = new ArrayList<>(List.of(member.resolve(setAside)));
+        if (isLogSeparate()) {
+            if (!Files.isDirectory(wal)) {
+                throw new IOException("the log was in " + wal + ", which is missing");
+            }
+            kept.add(wal.resolve(setAside));
+            exchange(wal, wal.resolve(setAside), null, progress);
+        }
+        Path oldMember = member.resolve(setAside).resolve("member");
+        Directories.createPrivate(member.resolve(setAside));
+        exchange(member, oldMember, isLogSeparate() ? wal : null, progress);
+        step(progress);
+        Files.delete(member.resolve(DataDirectory.RECOVERING));
+        Directories.sync(member);
+        return kept;
+    }
+
+    /** @param spared a path that stays where it is, with the directories that lead to it */
+    private void exchange(Path directory, Path oldFiles, @Nullable Path spared, WorkProgress progress)
+            throws IOException {
+        Path staged = directory.resolve(STAGED);
+        Path old = staged.resolve(OLD);
+        if (Files.exists(old)) {
+            for (Path file : list(directory)) {
+                if (!stays(file) && (spared == null || !spared.startsWith(file))) {
+                    step(progress);
+                    Path to = old.resolve(file.getFileName());
+                    if (Files.exists(to, NOFOLLOW_LINKS)) {
+                        // An empty directory, which a server has created since the crash.
+                        Files.delete(file);
+                    } else {
+                        Files.move(file, to, ATOMIC_MOVE);
+                    }
+                }
+            }
+            Directories.sync(old);
+            Directories.sync(directory);
+            step(progress);
+            Files.move(old, oldFiles, ATOMIC_MOVE);
+            Directories.sync(oldFiles.resolve(".."));
+            Directories.sync(staged);
+        }
+        if (Files.exists(staged)) {
+            for (Path file : list(staged)) {
+                step(progress);
+                Files.move(file, directory.resolve(file.getFileName()), ATOMIC_MOVE);
+            }
+            Directories.sync(directory);
+            step(progress);
+            Files.delete(staged);
+            Directories.sync(directory);
+        }
+    }
+
+    private static boolean stays(Path file) {
+        String name = file.getFileName().toString();
+        return name.startsWith(SET_ASIDE)
+                || List.of(LOCK, STAGED, DataDirectory.RECOVERING, LOST_AND_FOUND)
+                        .contains(name);
+    }
+
+    private void step(WorkProgress progress) {
+        FailPoint.RECOVER_BEFORE_EXCHANGE.hit();
+        progress.at("exchanging", steps, ++steps);
+    }
+
+    private static List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.sorted().toList();
+        }
+    }
+
+    private static void syncFile(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.force(true);
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package dev.cairn.storage.quorum;
+
+import dev.cairn.failpoint.FailPoint;
+import dev.cairn.files.Directories;
+import dev.cairn.member.LogReplay;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.directory.LogTail;
+import dev.cairn.storage.directory.RestoredCluster;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.install.DatabaseImport;
+import dev.cairn.storage.snapshot.DatabaseExport;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.WorkProgress;
+import dev.cairn.wal.WalReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Turns a data directory into that of the only member of a new cluster. Used once, by the thread that holds its lock.
+ *
+ * <ol>
+ *   <li>A copy of the store is brought to the end of the log. As with {@code --force-new-cluster}, every entry counts
+ *       as committed, because the others may have acknowledged it.
+ *   <li>The copy is exported and restored like a snapshot, with new IDs and a bumped revision.
+ *   <li>{@link FileExchange} puts the result in the place of the old files, which are only read until then.
+ * </ol>
+ *
+ * <p>Each intermediate file is deleted when the next is complete, so the disk needs room for the data twice.
+ */
+public final class QuorumRecovery {
+    private static final String WORK = "recover.tmp";
+
+    private final StoppedMember member;
+    private final Survivor survivor;
+    private final WorkProgress progress;
+    private final Path work;
+
+    /**
+     * @param revision the last revision of the old cluster
+     * @param setAside the directories with the old files
+     */
+    public record Result(MemberIdentity identity, long revision, List<Path> setAside) {}
+
+    /** @param survivor the usable result of the member's examination */
+    public QuorumRecovery(StoppedMember member, Survivor survivor, WorkProgress progress) {
+        this.member = member;
+        this.survivor = survivor;
+        this.progress = progress;
+        this.work = survivor.dataDir().resolve("member").resolve(WORK);
+    }
+
+    /** @param revisionBump positive */
+    public Result run(String name, List<String> peerUrls, long revisionBump) throws IOException, StartException {
+        // IDs are derived from a token. A random one keeps two recoveries of one cluster apart.
+        long id = MemberIdentity.memberId(peerUrls, UUID.randomUUID().toString());
+        RestoredCluster cluster = new RestoredCluster(
+                new MemberIdentity(MemberIdentity.clusterId(List.of(id)), id),
+                List.of(new Member(id, peerUrls, false, name, List.of())));
+        FileExchange exchange = FileExchange.create(survivor.dataDir(), member.wal());
+        Directories.deleteTree(work);
+        long revision;
+        try {
+            Directories.createPrivate(work);
+            Path database = work.resolve("db");
+            revision = export(database);
+            FailPoint.RECOVER_BEFORE_RESTORE.hit();
+            Path restored = work.resolve("restored");
+            try (DatabaseFile content = DatabaseFile.open(database, false, progress)) {
+                RestoredDirectory.at(restored, Optional.empty()).write(content, cluster, revisionBump, progress);
+            }
+            exchange.stage(restored.resolve("member"));
+        } finally {
+            Directories.deleteTree(work);
+        }
+        exchange.commit();
+        return new Result(cluster.identity(), revision, exchange.finish(progress));
+    }
+
+    /** Writes the state at the end of the log as a snapshot file. Returns its revision. */
+    private long export(Path database) throws IOException {
+        Path copy = work.resolve("copy");
+        long revision;
+        try (MvccStore store = openCopy(copy)) {
+            FailPoint.RECOVER_BEFORE_REPLAY.hit();
+            if (survivor.log() != null) {
+                SnapshotMetadata start = WalReader.newestSnapshot(member.wal()).orElse(SnapshotMetadata.EMPTY);
+                LogTail tail = new LogTail(start, store.appliedState(), 0);
+                try (WalReader reader = WalReader.open(member.wal(), start.index(), start.term())) {
+                    reader.read(tail);
+                }
+                LogReplay.apply(store, tail.unappliedEntries());
+            }
+            DatabaseExport.Written written =
+                    DatabaseExport.writeSnapshot(store, database, (done, all) -> progress.at("exporting", done, all));
+            long expected = survivor.position().orElseThrow().index();
+            if (written.applied().index() != expected) {
+                throw new IOException(
+                        "the recovered data ends at entry " + written.applied().index() + ", expected " + expected);
+            }
+            revision = written.revision();
+        }
+        Directories.deleteTree(copy);
+        return revision;
+    }
+
+    private MvccStore openCopy(Path lmdb) throws IOException {
+        Files.createDirectories(lmdb);
+        Path database = Objects.requireNonNull(survivor.content()).database();
+        if (database == null) {
+            Files.copy(member.lmdb().resolve("data.mdb"), lmdb.resolve("data.mdb"));
+        } else {
+            DatabaseImport.run(database, StoreOptions.lmdb(lmdb, 0));
+        }
+        return MvccStore.open(StoreOptions.lmdb(lmdb, 0));
+    }
+}

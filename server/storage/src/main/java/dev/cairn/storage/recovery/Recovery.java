@@ -1,0 +1,299 @@
+package dev.cairn.storage.recovery;
+
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.RecoveredState;
+import dev.cairn.member.api.DamagedMemberException;
+import dev.cairn.member.api.RemovedMemberException;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.ConfStateFormat;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.version.ServerVersion;
+import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.MemoryRaftStorage;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.HardState;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.directory.ForceNewCluster;
+import dev.cairn.storage.directory.FoundingLog;
+import dev.cairn.storage.directory.LogTail;
+import dev.cairn.storage.directory.LoggedPeerUrls;
+import dev.cairn.storage.install.StoreRecovery;
+import dev.cairn.wal.SnapListener;
+import dev.cairn.wal.SnapStore;
+import dev.cairn.wal.WalContents;
+import dev.cairn.wal.WalException;
+import dev.cairn.wal.WalMetadata;
+import dev.cairn.wal.WalOptions;
+import dev.cairn.wal.WalReader;
+import dev.cairn.wal.WalRepair;
+import dev.cairn.wal.WalWriter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the log and the store of a member. Used once, by the thread that starts the member.
+ *
+ * <p><b>Founding.</b> The log begins with one configuration change per founding member. They are committed without a
+ * leader, because every founding member writes the same ones.
+ *
+ * <p><b>Restarting.</b> The store knows the last entry that it contains durably. Entries up to that one are not
+ * replayed ({@link LogTail} keeps some of them for followers that lag), and no later one is skipped. So the log must
+ * reach back to that entry and must not end before it, because an entry is written to the log before the store. A data
+ * directory that violates this was damaged or combined from two directories, and is refused.
+ */
+public final class Recovery {
+    private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
+
+    /** The directories of the log, of the snapshot files and of the store. */
+    public record Paths(Path wal, Path snap, Path lmdb) {}
+
+    /** A log that has been read to its end and is open for appends. */
+    private record ReadLog(WalReader reader, WalContents contents, LogTail tail) {}
+
+    private final ServerConfig config;
+    private final Paths paths;
+    private final Path wal;
+    private final StoreOptions storeOptions;
+    private final Function<Path, StoreOptions> replacements;
+    private final WalOptions walOptions;
+    private final SnapStore snapshots;
+
+    /** @param replacements returns the options of a store that is built in a directory to replace the member's */
+    public Recovery(
+            ServerConfig config,
+            Paths paths,
+            StoreOptions storeOptions,
+            Function<Path, StoreOptions> replacements,
+            WalOptions walOptions,
+            SnapListener snapListener) {
+        this.config = config;
+        this.paths = paths;
+        this.wal = paths.wal();
+        this.storeOptions = storeOptions;
+        this.replacements = replacements;
+        this.walOptions = walOptions;
+        this.snapshots = new SnapStore(paths.snap(), snapListener);
+    }
+
+    /**
+     * Creates the store and the log of a new member.
+     *
+     * @param founders the members of the cluster that is founded; empty if the member joins one
+     */
+    public RecoveredState create(MemberIdentity identity, List<Member> founders) throws IOException {
+        // The store is created first: a store without a log is only an incomplete start, but a log without a store
+        // means that the member has lost its data.
+        MvccStore store = MvccStore.open(storeOptions);
+        try {
+            List<Entry> entries = FoundingLog.entries(founders);
+            HardState hardState =
+                    founders.isEmpty() ? HardState.EMPTY : new HardState(FoundingLog.TERM, 0, entries.size());
+            WalWriter writer = WalWriter.create(
+                    wal, new WalMetadata(identity.memberId(), identity.clusterId()), entries, hardState, walOptions);
+            MemoryRaftStorage storage = new MemoryRaftStorage();
+            storage.append(entries);
+            storage.setHardState(hardState);
+            return new RecoveredState(
+                    identity, wal, writer, hardState, storage, store, snapshots, 0, founders.size() == 1);
+        } catch (IOException | RuntimeException e) {
+            store.close();
+            throw e;
+        }
+    }
+
+    /** Whether the existing store is as {@link #create} leaves it when the process ends before the log exists. */
+    public boolean isStoreUnused() {
+        try (MvccStore store = MvccStore.open(storeOptions)) {
+            return store.appliedState().index() == 0 && store.currentRevision() == 1 && knownMembers(store) == 0;
+        }
+    }
+
+    /**
+     * Recovers a member that has a log, however its last process ended.
+     *
+     * @throws StartException when log and store do not belong together, or the member may not run
+     */
+    public RecoveredState restart() throws IOException, StartException {
+        // The newest snapshot record from which the log can be read; the start of the log if there is none.
+        SnapshotMetadata start = WalReader.newestSnapshot(wal).orElse(SnapshotMetadata.EMPTY);
+        MvccStore store = new StoreRecovery(wal, paths.snap(), paths.lmdb(), replacements).open(storeOptions, start);
+        ReadLog log = null;
+        try {
+            LoggedPeerUrls.restore(store, paths.snap().resolve("db.taken-over"), wal, snapshots, start);
+            AppliedState applied = store.appliedState();
+            if (start.index() > applied.index()) {
+                throw DamagedMemberException.incomplete(
+                        "the store ends at entry " + applied.index() + ", but the log in " + wal
+                                + " starts after entry " + start.index()
+                                + ": the store is an older copy or from another member");
+            }
+            // The only member of a cluster needs no entries that are already applied.
+            long retained = knownMembers(store) > 1 ? config.snapshotCatchupEntries() : 0;
+            log = readRepairing(start, applied, retained);
+            return resume(store, start, log);
+        } catch (IOException | StartException | RuntimeException e) {
+            store.close();
+            if (log != null) {
+                closeQuietly(log.reader());
+            }
+            throw e;
+        }
+    }
+
+    /** Reads the log to its end. Cuts off a last write that a crash has torn. */
+    private ReadLog readRepairing(SnapshotMetadata start, AppliedState applied, long retained) throws IOException {
+        try {
+            return read(start, new LogTail(start, applied, retained));
+        } catch (WalException.Torn e) {
+            LOG.atWarn()
+                    .setMessage("repairing the write-ahead log; its last write is incomplete")
+                    .addKeyValue("file", e.file())
+                    .addKeyValue("offset", e.offset())
+                    .log();
+            WalRepair.repair(wal);
+            return read(start, new LogTail(start, applied, retained));
+        }
+    }
+
+    private ReadLog read(SnapshotMetadata start, LogTail tail) throws IOException {
+        WalReader reader = WalReader.openForAppend(wal, start.index(), start.term());
+        try {
+            return new ReadLog(reader, reader.read(tail), tail);
+        } catch (IOException | RuntimeException e) {
+            closeQuietly(reader);
+            throw e;
+        }
+    }
+
+    private RecoveredState resume(MvccStore store, SnapshotMetadata start, ReadLog read)
+            throws IOException, StartException {
+        WalContents log = read.contents();
+        LogTail tail = read.tail();
+        long applied = store.appliedState().index();
+        MemberIdentity identity =
+                new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
+        // This comes first: the log of another member is a mistake in the flags, and no damage.
+        Cluster.View members = checkedMembers(identity, store, tail.earliestMember());
+        if (log.lastIndex() < applied) {
+            throw DamagedMemberException.incomplete("the log in " + wal + " ends at entry " + log.lastIndex()
+                    + ", but the store holds entries up to " + applied
+                    + ": acknowledged entries are missing from the log");
+        }
+        HardState logged = log.hardState();
+        List<Entry> forced = config.forceNewCluster()
+                ? ForceNewCluster.entries(
+                        members, tail.unappliedEntries(), identity.memberId(), logged.term(), log.lastIndex())
+                : List.of();
+        new ForcedFounding(config, wal)
+                .restart(identity, members.member(identity.memberId()), !forced.isEmpty(), store.currentRevision());
+        forced.forEach(tail::entry);
+        logRestored(store, members, identity);
+        // Applied entries are committed, even if the last hard state on disk has a lower commit index.
+        HardState hardState = new HardState(
+                logged.term(),
+                logged.vote(),
+                forced.isEmpty() ? Math.max(logged.commit(), applied) : log.lastIndex() + forced.size());
+        MemoryRaftStorage storage = tail.storage(ConfStateFormat.confState(members));
+        storage.setHardState(hardState);
+        LOG.atInfo()
+                .setMessage("restarting local member")
+                .addKeyValue("cluster-id", MemberIdentity.hex(identity.clusterId()))
+                .addKeyValue("local-member-id", MemberIdentity.hex(identity.memberId()))
+                .addKeyValue("commit-index", hardState.commit())
+                .addKeyValue("applied-index", applied)
+                .addKeyValue("entries-to-apply", tail.unapplied())
+                .log();
+        WalWriter writer = WalWriter.resume(read.reader(), walOptions);
+        if (!forced.isEmpty()) {
+            writer.append(forced, hardState);
+            writer.sync();
+            writer.handOver();
+        }
+        return new RecoveredState(
+                identity,
+                wal,
+                writer,
+                forced.isEmpty() ? logged : hardState,
+                storage,
+                store,
+                snapshots,
+                start.index(),
+                members.members().size() == 1);
+    }
+
+    private static void logRestored(MvccStore store, Cluster.View members, MemberIdentity identity) {
+        LOG.atInfo()
+                .setMessage("kvstore restored")
+                .addKeyValue("current-rev", store.currentRevision())
+                .log();
+        for (Member member : members.members()) {
+            LOG.atInfo()
+                    .setMessage("recovered/added member from store")
+                    .addKeyValue("cluster-id", MemberIdentity.hex(identity.clusterId()))
+                    .addKeyValue("local-member-id", MemberIdentity.hex(identity.memberId()))
+                    .addKeyValue("recovered-remote-peer-id", MemberIdentity.hex(member.id()))
+                    .addKeyValue("recovered-remote-peer-urls", member.peerUrls())
+                    .addKeyValue("recovered-remote-peer-is-learner", member.learner())
+                    .log();
+        }
+        if (members.version() != null) {
+            LOG.atInfo()
+                    .setMessage("set cluster version from store")
+                    .addKeyValue("cluster-version", members.version())
+                    .log();
+        }
+    }
+
+    private Cluster.View checkedMembers(MemberIdentity identity, MvccStore store, long earliestInLog)
+            throws StartException {
+        Cluster.View members = new Cluster(identity, store).view();
+        if (members.removed().contains(identity.memberId())) {
+            // Helm charts search the log for these two sentences of etcd.
+            throw new RemovedMemberException("the member has been permanently removed from the cluster; "
+                    + "data-dir used by this member must be removed (member "
+                    + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
+        }
+        // A member that joins applies the entries before its own addition, and may end among them.
+        boolean sameCluster = members.member(identity.memberId()) != null
+                || members.member(earliestInLog) != null
+                || members.removed().contains(earliestInLog);
+        if (store.appliedState().index() > 0 && !sameCluster) {
+            throw new StartException("the log in " + wal + " belongs to member "
+                    + MemberIdentity.hex(identity.memberId()) + ", which is not in the store:"
+                    + " log and store are from different members");
+        }
+        if (members.members().stream().filter(Member::learner).count() > config.maxLearners()) {
+            throw new StartException("membership: too many learner members in cluster");
+        }
+        String version = members.version();
+        if (version != null && ServerVersion.current().isOlderThan(ServerVersion.require(version))) {
+            throw new StartException("invalid downgrade; server version is lower than determined cluster version: "
+                    + ServerVersion.current() + " < " + version);
+        }
+        return members;
+    }
+
+    private static int knownMembers(MvccStore store) {
+        return new Cluster(new MemberIdentity(0, 0), store).view().members().size();
+    }
+
+    /** Closes a resource after a failed start, whose cause matters more than a failure here. */
+    public static void closeQuietly(AutoCloseable resource) {
+        try {
+            resource.close();
+        } catch (Exception e) {
+            LOG.atDebug()
+                    .setMessage("failed to close after a failed start")
+                    .setCause(e)
+                    .log();
+        }
+    }
+}

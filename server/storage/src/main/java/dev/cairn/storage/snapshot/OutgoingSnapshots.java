@@ -1,0 +1,201 @@
+package dev.cairn.storage.snapshot;
+
+import dev.cairn.member.loop.LogPins;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.ConfStateFormat;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.V2StoreFormat;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.mvcc.snapshot.StoreImage;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.peers.SnapshotSource;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.raft.message.SnapshotMetadata;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends snapshots to followers that need entries which the leader has already dropped.
+ *
+ * <p>The core's message names an index of the past. The member sends the current content of the store instead. It sets
+ * the index, term and configuration of the message from the same store image, so that message and database always
+ * match.
+ *
+ * <p>The Raft loop calls {@link #send}, which only queues the work. The executor takes the image and computes its
+ * length; the database is generated while it is sent. The apply and log loops continue meanwhile. Revisions in the
+ * image cannot be compacted until it is closed, and the log in memory keeps the entries after the snapshot until the
+ * receiver has had time to request them.
+ *
+ * <p><b>Bounds.</b> At most {@link #SNAPSHOTS_MAX} members at a time, with one snapshot each. Further snapshots are
+ * reported as failed, and the core tries again. Each takes as much memory as a client's backup (see
+ * {@link SnapshotStreams}).
+ */
+public final class OutgoingSnapshots {
+    /** The largest number of snapshots in flight, as in etcd. */
+    public static final int SNAPSHOTS_MAX = 16;
+
+    /** How long the entries after a delivered snapshot are kept. */
+    private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshots.class);
+
+    private final MemberIdentity identity;
+    private final MvccStore store;
+    private final LogPins holds;
+    private final Executor executor;
+    private final LongConsumer onLost;
+
+    private final NanoClock clock;
+
+    /** The members that are being sent a snapshot. */
+    private final Set<Long> inFlight = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param executor prepares the snapshots
+     * @param onLost receives the member of a snapshot that failed before it was passed to the transport
+     */
+    public OutgoingSnapshots(
+            MemberIdentity identity,
+            MvccStore store,
+            LogPins holds,
+            Executor executor,
+            LongConsumer onLost,
+            NanoClock clock) {
+        this.clock = clock;
+        this.identity = identity;
+        this.store = store;
+        this.holds = holds;
+        this.executor = executor;
+        this.onLost = onLost;
+    }
+
+    /**
+     * Sends a snapshot to the receiver of the message. Raft loop; never blocks.
+     *
+     * @param transport takes the prepared snapshot, on any thread, and reports its result itself
+     */
+    public void send(Message message, Consumer<SnapshotSource> transport) {
+        long member = message.to();
+        if (inFlight.size() >= SNAPSHOTS_MAX || !inFlight.add(member)) {
+            onLost.accept(member);
+            return;
+        }
+        // After the snapshot, the core sends the entries after the index in its own message, not after that of the
+        // image.
+        Snapshot known = message.snapshot();
+        LogPins.Hold hold = holds.hold(known == null ? 0 : known.metadata().index());
+        try {
+            executor.execute(() -> prepare(message, hold, transport));
+        } catch (RejectedExecutionException e) {
+            lost(member, hold);
+        }
+    }
+
+    private void lost(long member, LogPins.Hold hold) {
+        hold.release();
+        inFlight.remove(member);
+        onLost.accept(member);
+    }
+
+    private void prepare(Message message, LogPins.Hold hold, Consumer<SnapshotSource> transport) {
+        Outgoing outgoing;
+        try {
+            outgoing = new Outgoing(message, hold);
+        } catch (RuntimeException e) {
+            LOG.atWarn()
+                    .setMessage("failed to prepare a database snapshot")
+                    .addKeyValue("remote-peer-id", MemberIdentity.hex(message.to()))
+                    .setCause(e)
+                    .log();
+            lost(message.to(), hold);
+            return;
+        }
+        transport.accept(outgoing);
+    }
+
+    private final class Outgoing implements SnapshotSource {
+        private final Message message;
+        private final LogPins.Hold hold;
+        private final DatabaseSource database;
+
+        Outgoing(Message wanted, LogPins.Hold hold) {
+            this.hold = hold;
+            StoreImage image = store.image();
+            try {
+                Cluster.View members = new Cluster(identity, new ImageTables(image)).view();
+                SnapshotMetadata metadata = new SnapshotMetadata(
+                        ConfStateFormat.confState(members),
+                        image.applied().index(),
+                        image.applied().term());
+                message = wanted.toBuilder()
+                        .snapshot(new Snapshot(V2StoreFormat.encode(members), metadata))
+                        .build();
+                database = DatabaseSource.forMember(image, members.storageVersion());
+                boolean planned = false;
+                while (!planned) {
+                    planned = database.plan();
+                }
+            } catch (RuntimeException e) {
+                image.close();
+                throw e;
+            }
+        }
+
+        @Override
+        public Message message() {
+            return message;
+        }
+
+        @Override
+        public InputStream open() {
+            return new DatabaseStream(database);
+        }
+
+        @Override
+        public void release(boolean delivered) {
+            database.close();
+            if (delivered) {
+                hold.releaseAt(clock.nanos() + CATCH_UP_NANOS);
+            } else {
+                hold.release();
+            }
+            inFlight.remove(message.to());
+        }
+    }
+
+    /** The database as a stream. Confined to one thread at a time. */
+    private static final class DatabaseStream extends InputStream {
+        private final DatabaseSource database;
+        private final byte[] single = new byte[1];
+
+        DatabaseStream(DatabaseSource database) {
+            this.database = database;
+        }
+
+        @Override
+        public int read() {
+            return read(single, 0, 1) < 0 ? -1 : single[0] & 0xFF;
+        }
+
+        @Override
+        public int read(byte[] to, int offset, int length) {
+            if (length == 0) {
+                return 0;
+            }
+            ByteBuffer room = ByteBuffer.wrap(to, offset, length);
+            database.fill(room);
+            int count = length - room.remaining();
+            return count == 0 ? -1 : count;
+        }
+    }
+}

@@ -1,0 +1,347 @@
+package dev.cairn.storage.install;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.fixtures.LogInMemory;
+import dev.cairn.member.api.StartException;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.ConfChangeFormat;
+import dev.cairn.raft.message.ConfChangeType;
+import dev.cairn.raft.message.ConfState;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
+import dev.cairn.raft.message.HardState;
+import dev.cairn.raft.message.IdSet;
+import dev.cairn.raft.message.Snapshot;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.wal.SnapStore;
+import dev.cairn.wal.WalListener;
+import dev.cairn.wal.WalMetadata;
+import dev.cairn.wal.WalOptions;
+import dev.cairn.wal.WalReader;
+import dev.cairn.wal.WalWriter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: after an import or replacement of a store was interrupted at any moment, the next start finds the store that
+ * the log requires, or reports why there is none. Method: create the files that exist at each of these moments.
+ */
+@Timeout(60)
+class StoreRecoveryTest {
+    private static final ConfState MEMBERS =
+            new ConfState(IdSet.of(new long[] {17}), IdSet.EMPTY, IdSet.EMPTY, IdSet.EMPTY, false);
+
+    @TempDir
+    Path member;
+
+    private Path wal;
+    private Path snap;
+    private Path lmdb;
+
+    @BeforeEach
+    void makeDirectories() throws IOException {
+        wal = member.resolve("wal");
+        snap = Files.createDirectory(member.resolve("snap"));
+        lmdb = Files.createDirectory(member.resolve("lmdb"));
+    }
+
+    /** A log with entries up to this index, all of term 3. */
+    private WalWriter log(long lastIndex) throws IOException {
+        List<Entry> entries = new ArrayList<>();
+        for (long index = 1; index <= lastIndex; index++) {
+            entries.add(new Entry(3, index, EntryType.NORMAL, ByteString.EMPTY));
+        }
+        return WalWriter.create(
+                wal,
+                new WalMetadata(17, 1),
+                entries,
+                new HardState(3, 17, lastIndex),
+                WalOptions.of(Runnable::run, WalListener.NONE));
+    }
+
+    private MvccStore open() throws IOException, StartException {
+        return new StoreRecovery(wal, snap, lmdb, path -> StoreOptions.lmdb(path, 0))
+                .open(StoreOptions.lmdb(lmdb, 0), WalReader.newestSnapshot(wal).orElseThrow());
+    }
+
+    private void makeStore(long appliedIndex) throws IOException {
+        Path database = Databases.member(appliedIndex, 3).write(member.resolve("made"));
+        DatabaseImport.run(database, StoreOptions.lmdb(lmdb, 0));
+        Files.delete(database);
+    }
+
+    private static SnapshotMetadata place(long index) {
+        return new SnapshotMetadata(MEMBERS, index, 3);
+    }
+
+    private void assertRecovered(long index, int keys) throws Exception {
+        try (MvccStore store = open()) {
+            assertThat(store.appliedState().index()).isEqualTo(index);
+            assertThat(store.keys()).isEqualTo(keys);
+        }
+        try (var left = Files.list(member)) {
+            assertThat(left.map(file -> file.getFileName().toString()))
+                    .containsExactlyInAnyOrder("wal", "snap", "lmdb");
+        }
+    }
+
+    // Import of a data directory of etcd.
+
+    @Test
+    void shouldImportADatabaseOfEtcd() throws Exception {
+        log(50).close();
+        Databases.member(40, 20).write(snap.resolve("db"));
+        assertRecovered(40, 20);
+        assertThat(snap.resolve("db")).doesNotExist();
+        assertThat(snap.resolve("db.taken-over")).exists();
+        assertRecovered(40, 20);
+    }
+
+    /**
+     * The log knows nothing of 18. It adds 19, and adds and removes 20. The removal of 17 was refused, as the
+     * {@code confState} of the database shows. The removal of 19 is not applied yet.
+     */
+    @Test
+    void shouldImportOnlyTheMembersThatTheLogHas() throws Exception {
+        try (WalWriter log = log(35)) {
+            log.saveSnapshot(place(35));
+            log.append(
+                    List.of(
+                            change(36, ConfChangeType.REMOVE_NODE, 17),
+                            change(37, ConfChangeType.ADD_NODE, 19),
+                            change(38, ConfChangeType.ADD_LEARNER_NODE, 20),
+                            change(39, ConfChangeType.REMOVE_NODE, 20),
+                            change(40, ConfChangeType.REMOVE_NODE, 19)),
+                    new HardState(3, 17, 40));
+            log.sync();
+        }
+        Databases.member(39, 1).voter(18).voter(19).voter(20).write(snap.resolve("db"));
+        try (MvccStore store = open()) {
+            assertThat(Databases.memberIds(store)).containsExactly(17L, 19L);
+        }
+    }
+
+    /** The snapshot records of etcd 3.4 name no members. */
+    @Test
+    void shouldImportAllMembersIfTheLogDoesNotNameThem() throws Exception {
+        try (WalWriter log = log(35)) {
+            log.saveSnapshot(new SnapshotMetadata(ConfState.EMPTY, 35, 3));
+            log.append(List.of(change(36, ConfChangeType.ADD_NODE, 19)), new HardState(3, 17, 36));
+            log.sync();
+        }
+        Databases.member(36, 1).voter(18).voter(19).write(snap.resolve("db"));
+        try (MvccStore store = open()) {
+            assertThat(Databases.memberIds(store)).containsExactly(17L, 18L, 19L);
+        }
+    }
+
+    @Test
+    void shouldImportOnlyTheMembersOfAReceivedSnapshot() throws Exception {
+        makeStore(40);
+        try (WalWriter log = log(50)) {
+            log.saveSnapshot(place(400));
+            log.append(List.of(), new HardState(3, 17, 400));
+            log.sync();
+        }
+        Databases.member(400, 1).voter(18).write(snap.resolve("0000000000000190.snap.db"));
+        try (MvccStore store = open()) {
+            assertThat(store.appliedState().index()).isEqualTo(400);
+            assertThat(Databases.memberIds(store)).containsExactly(17L);
+        }
+    }
+
+    private static Entry change(long index, ConfChangeType type, long member) {
+        ByteString data = ConfChangeFormat.encode(new ConfChange(0, type, member, ByteString.EMPTY));
+        return new Entry(3, index, EntryType.CONF_CHANGE, data);
+    }
+
+    @Test
+    void shouldRestartAnInterruptedImport() throws Exception {
+        log(50).close();
+        Databases.member(40, 20).write(snap.resolve("db"));
+        Path half = Files.createDirectory(member.resolve("lmdb.1.tmp"));
+        Files.write(half.resolve("data.mdb"), new byte[70_000]);
+        Files.write(half.resolve("lock.mdb"), new byte[10]);
+        assertRecovered(40, 20);
+    }
+
+    @Test
+    void shouldOnlyRenameTheDatabaseAfterACompleteImport() throws Exception {
+        log(50).close();
+        makeStore(40);
+        Databases.member(40, 20).write(snap.resolve("db"));
+        Files.writeString(snap.resolve("db.taken-over"), "second");
+        Files.writeString(snap.resolve("db.taken-over.1"), "first");
+        assertRecovered(40, 3);
+        assertThat(snap.resolve("db")).doesNotExist();
+        assertThat(DatabaseImport.summary(snap.resolve("db.taken-over")).appliedIndex())
+                .isEqualTo(40);
+        assertThat(snap.resolve("db.taken-over.1")).hasContent("first");
+        assertThat(snap.resolve("db.taken-over.2")).hasContent("second");
+    }
+
+    @Test
+    void shouldLeaveADatabaseThatWasRestoredBesideTheStore() throws Exception {
+        log(1).close();
+        makeStore(45);
+        Databases.member(1, 20).write(snap.resolve("db"));
+        assertThatThrownBy(this::open).isInstanceOf(StartException.class).hasMessageContaining("restored or copied");
+
+        Files.move(lmdb, snap.resolve("away"));
+        Files.createDirectory(lmdb);
+        assertRecovered(1, 20);
+    }
+
+    @Test
+    void shouldDropTheEmptyDatabaseOfAnEtcdThatFailedToStart() throws Exception {
+        log(50).close();
+        makeStore(45);
+        Files.writeString(snap.resolve("db.taken-over"), "imported");
+        Databases.member(0, 0).write(snap.resolve("db"));
+        assertRecovered(45, 3);
+        assertThat(snap.resolve("db")).doesNotExist();
+        assertThat(snap.resolve("db.taken-over")).hasContent("imported");
+    }
+
+    @Test
+    void shouldRefuseADatabaseThatIsNewerThanTheStore() throws Exception {
+        log(50).close();
+        makeStore(30);
+        Databases.member(40, 20).write(snap.resolve("db"));
+        assertThatThrownBy(this::open)
+                .isInstanceOf(StartException.class)
+                .hasMessageContaining("etcd has used this data directory");
+        assertThat(snap.resolve("db")).exists();
+    }
+
+    /** etcd ended after the snapshot was recorded in its log, and before the received database was renamed. */
+    @Test
+    void shouldImportTheDatabaseOfTheLastSnapshot() throws Exception {
+        try (WalWriter log = log(50)) {
+            log.saveSnapshot(place(400));
+            log.append(List.of(), new HardState(3, 17, 400));
+            log.sync();
+        }
+        Databases.member(40, 20).write(snap.resolve("db"));
+        assertThatThrownBy(this::open)
+                .isInstanceOf(StartException.class)
+                .hasMessageContaining("0000000000000190.snap.db");
+        Databases.member(400, 30).write(snap.resolve("0000000000000190.snap.db"));
+        assertRecovered(400, 30);
+
+        // As after a crash before the rename.
+        Files.move(snap.resolve("db.taken-over"), snap.resolve("db"));
+        assertRecovered(400, 30);
+    }
+
+    @Test
+    void shouldRefuseKeysOfTheV2Api() throws Exception {
+        try (WalWriter log = log(50)) {
+            log.saveSnapshot(place(35));
+        }
+        SnapStore files = new SnapStore(snap);
+        String keys = "{\"Root\":{\"Children\":{\"0\":{},\"1\":{\"Children\":{\"a\":{\"Path\":\"/1/a\"}}}}}}";
+        files.save(new Snapshot(ByteString.copyFromUtf8(keys), place(35)));
+        Databases.member(40, 20).write(snap.resolve("db"));
+        assertThatThrownBy(this::open).isInstanceOf(StartException.class).hasMessageContaining("v2 API");
+        String none = "{\"Root\":{\"Children\":{\"0\":{},\"1\":{\"Children\":{}}}}}";
+        files.save(new Snapshot(ByteString.copyFromUtf8(none), place(35)));
+        assertRecovered(40, 20);
+    }
+
+    @Test
+    void shouldKeepADamagedDatabase() throws Exception {
+        log(50).close();
+        Files.write(snap.resolve("db"), "nothing".repeat(4000).getBytes(UTF_8));
+        assertThatThrownBy(this::open).isInstanceOf(IOException.class).hasMessageContaining("db");
+        assertThat(snap.resolve("db")).exists();
+        Files.delete(snap.resolve("db"));
+        Databases.member(40, 20).write(snap.resolve("db"));
+        assertRecovered(40, 20);
+    }
+
+    @Test
+    void shouldReportAMissingStore() throws Exception {
+        log(50).close();
+        assertThatThrownBy(this::open).isInstanceOf(StartException.class).hasMessageContaining("but no store");
+    }
+
+    // A snapshot from the leader, at each moment between its arrival and the end of the replacement. The applied index
+    // of the store is 40.
+
+    /** The snapshot has arrived, but has not been passed to the core. */
+    @Test
+    void shouldIgnoreADatabaseThatIsNotInTheLog() throws Exception {
+        log(50).close();
+        makeStore(40);
+        Databases.member(400, 30).write(snap.resolve("0000000000000190.snap.db"));
+        Files.write(snap.resolve("tmp3"), new byte[100]);
+        assertRecovered(40, 3);
+        assertThat(snap.resolve("tmp3")).doesNotExist();
+    }
+
+    /**
+     * The file and the snapshot record are written, but not the commit index, without which the record is not valid.
+     */
+    @Test
+    void shouldIgnoreARecordThatIsNotCommitted() throws Exception {
+        try (WalWriter log = log(50)) {
+            new SnapStore(snap).save(new Snapshot(ByteString.EMPTY, place(400)));
+            log.saveSnapshot(place(400));
+        }
+        makeStore(40);
+        Databases.member(400, 30).write(snap.resolve("0000000000000190.snap.db"));
+        assertRecovered(40, 3);
+        // The log continues after its last entry.
+        WalReader reader = WalReader.openForAppend(wal, 0, 0);
+        LogInMemory seen = new LogInMemory();
+        assertThat(reader.read(seen).lastIndex()).isEqualTo(50);
+        assertThat(seen.entries()).hasSize(50);
+        reader.close();
+    }
+
+    /** The log has the snapshot. The store has not been replaced, or the replacement was not durable. */
+    @Test
+    void shouldImportASnapshotThatIsInTheLog() throws Exception {
+        try (WalWriter log = log(50)) {
+            log.saveSnapshot(place(400));
+            log.append(List.of(), new HardState(3, 17, 400));
+            log.append(List.of(new Entry(3, 401, EntryType.NORMAL, ByteString.EMPTY)), new HardState(3, 17, 400));
+            log.sync();
+        }
+        makeStore(40);
+        Databases.member(400, 30).write(snap.resolve("0000000000000190.snap.db"));
+        assertRecovered(400, 30);
+        assertThat(snap.resolve("0000000000000190.snap.db")).doesNotExist();
+        assertRecovered(400, 30);
+        WalReader reader = WalReader.openForAppend(wal, 400, 3);
+        assertThat(reader.read(new LogInMemory()).lastIndex()).isEqualTo(401);
+        reader.close();
+    }
+
+    /** The store has been replaced, but the database has not been removed. */
+    @Test
+    void shouldNotImportTwice() throws Exception {
+        try (WalWriter log = log(50)) {
+            log.saveSnapshot(place(400));
+            log.append(List.of(), new HardState(3, 17, 400));
+            log.sync();
+        }
+        makeStore(410);
+        Files.write(snap.resolve("0000000000000190.snap.db"), new byte[10]);
+        assertRecovered(410, 3);
+    }
+}
