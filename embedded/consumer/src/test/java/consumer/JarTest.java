@@ -152,4 +152,16 @@ class JarTest {
                         "consumer.Redeployment"))
                 .contains("collected: true", "files: [data]");
     }
+
+    @Test
+    void shouldServeAndReportAFailureWhileAnAppenderBlocks(@TempDir Path directory) throws Exception {
+        assertThat(java(
+                        "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                        "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+                        "-cp",
+                        CLASS_PATH,
+                        "consumer.BadAppender",
+                        directory.toString()))
+                .contains("the appender blocks", "reported: java.lang.Error: injected");
+    }
 }

@@ -3,6 +3,7 @@ package consumer;
 import dev.cairn.embedded.EmbeddedEtcd;
 import dev.cairn.embedded.EtcdNode;
 import java.io.File;
+import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -45,7 +46,7 @@ public final class Redeployment {
     }
 
     /** The thread outlives the application, as those of a container do. */
-    private static WeakReference<ClassLoader> deploy() throws Exception {
+    private static WeakReference<ClassLoader> deploy(ReferenceQueue<ClassLoader> collected) throws Exception {
         List<URL> urls = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
             urls.add(Path.of(entry).toUri().toURL());
@@ -57,18 +58,19 @@ public final class Redeployment {
                             .newInstance())
                     .run();
             Thread.currentThread().setContextClassLoader(null);
-            return new WeakReference<>(loader);
+            return new WeakReference<>(loader, collected);
         }
     }
 
     public static void main(String[] arguments) throws Exception {
-        WeakReference<ClassLoader> loader = deploy();
+        ReferenceQueue<ClassLoader> collected = new ReferenceQueue<>();
+        WeakReference<ClassLoader> loader = deploy(collected);
         // JDK 17 keeps the class loader that has last linked the methods of a record.
-        deploy();
+        deploy(new ReferenceQueue<>());
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!loader.refersTo(null) && deadline - System.nanoTime() > 0) {
             System.gc();
-            Thread.sleep(100);
+            collected.remove(100);
         }
         System.out.println("collected: " + loader.refersTo(null));
         System.out.println("files: " + List.of(TEMPORARY.toFile().list()));

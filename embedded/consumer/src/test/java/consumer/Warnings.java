@@ -12,13 +12,17 @@ import org.slf4j.LoggerFactory;
 final class Warnings extends AppenderBase<ILoggingEvent> {
     private final CountDownLatch backupFailed = new CountDownLatch(1);
 
-    static void print() throws InterruptedException {
-        Warnings warnings = new Warnings();
-        warnings.start();
+    static void logOnlyTo(AppenderBase<ILoggingEvent> appender, Level level) {
+        appender.start();
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         root.detachAndStopAllAppenders();
-        root.addAppender(warnings);
-        root.setLevel(Level.WARN);
+        root.addAppender(appender);
+        root.setLevel(level);
+    }
+
+    static void print() throws InterruptedException {
+        Warnings warnings = new Warnings();
+        logOnlyTo(warnings, Level.WARN);
         try (var etcd = EmbeddedEtcd.builder()
                 .option("backup-dir", "absent")
                 .option("backup-interval", "1s")

@@ -3,6 +3,7 @@ package dev.cairn.embedded;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.localclient.Connection;
 import dev.cairn.localclient.Endpoint;
+import dev.cairn.logging.Loggers;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.RaftGroup;
@@ -384,6 +385,7 @@ final class LocalCluster {
                 closeFrom(0);
             }
         }
+        Loggers.flush(Loggers.CLOSE_LIMIT);
     }
 
     private void closeFrom(int index) {

@@ -6,6 +6,7 @@ import dev.cairn.files.FileFailures;
 import dev.cairn.localclient.Connection;
 import dev.cairn.localclient.Notice;
 import dev.cairn.localclient.StateListeners;
+import dev.cairn.logging.Loggers;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.Supervisor;
 import dev.cairn.member.thread.NanoClock;
@@ -45,6 +46,8 @@ final class NodeSupervisor {
 
     /** A failure is reported after the member has stopped, or after this time if it cannot. */
     private static final Duration REPORT_LIMIT = Duration.ofSeconds(3);
+
+    private static final Duration LOG_LIMIT = Duration.ofMillis(100);
 
     final MemberMetrics metrics;
     final Connection connection;
@@ -222,6 +225,8 @@ final class NodeSupervisor {
     }
 
     private void report(Throwable end) {
+        // A listener may exit the JVM, and the log has the details.
+        Loggers.flush(LOG_LIMIT);
         ready.fail(end);
         if (end != closed) {
             failure.complete(end);
@@ -247,5 +252,6 @@ final class NodeSupervisor {
             connection.close(Duration.ZERO);
         }
         connection.awaitThreads();
+        Loggers.flush(Loggers.CLOSE_LIMIT);
     }
 }

@@ -1,19 +1,19 @@
 package dev.cairn.logging;
 
+import dev.cairn.config.AuditSettings;
+import java.time.Duration;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.Logger;
-import org.slf4j.event.Level;
-import org.slf4j.event.LoggingEvent;
-import org.slf4j.helpers.SubstituteLogger;
-import org.slf4j.spi.DefaultLoggingEventBuilder;
-import org.slf4j.spi.LoggingEventAware;
-import org.slf4j.spi.LoggingEventBuilder;
 
-/**
- * Returns the application's loggers, but repeats the key-value pairs of warnings and errors in their messages. Most log
- * patterns omit the pairs, and with them the reason. Thread-safe.
- */
+/** Returns the application's loggers, behind one {@link LogQueue} for all members. Thread-safe. */
 public final class Loggers {
+    /** How long the closing of a node or a cluster waits for the appenders. */
+    public static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
+
+    private static final LogQueue QUEUE = new LogQueue(count -> getILoggerFactory()
+            .getLogger(Loggers.class.getName())
+            .warn("dropped {} log lines, because an appender is too slow", count));
+
     private Loggers() {}
 
     /** By reflection, because a reference to SLF4J's class would be relocated to this one. */
@@ -33,35 +33,12 @@ public final class Loggers {
 
     public static Logger getLogger(String name) {
         Logger logger = getILoggerFactory().getLogger(name);
-        SubstituteLogger detailed = new SubstituteLogger(logger.getName(), null, true) {
-            @Override
-            public LoggingEventBuilder atWarn() {
-                return isWarnEnabled() ? new DetailedLine(logger, Level.WARN) : super.atWarn();
-            }
-
-            @Override
-            public LoggingEventBuilder atError() {
-                return isErrorEnabled() ? new DetailedLine(logger, Level.ERROR) : super.atError();
-            }
-        };
-        detailed.setDelegate(logger);
-        return detailed;
+        // The audit has a thread and a queue of its own, and must know that a record is written.
+        return name.equals(AuditSettings.LOGGER) ? logger : new QueuedLogger(logger, QUEUE);
     }
 
-    private static final class DetailedLine extends DefaultLoggingEventBuilder {
-        DetailedLine(Logger logger, Level level) {
-            super(logger, level);
-        }
-
-        /** For loggers that know no pairs, the superclass puts them into the message. */
-        @Override
-        protected void log(LoggingEvent event) {
-            if (logger instanceof LoggingEventAware && event.getKeyValuePairs() != null) {
-                StringBuilder message = new StringBuilder(String.valueOf(event.getMessage()));
-                event.getKeyValuePairs().forEach(pair -> message.append(' ').append(pair));
-                loggingEvent.setMessage(message.toString());
-            }
-            super.log(event);
-        }
+    /** Waits this long for the appenders to take all lines. Call it where the application may exit next. */
+    public static void flush(Duration limit) {
+        QUEUE.flush(limit);
     }
 }
