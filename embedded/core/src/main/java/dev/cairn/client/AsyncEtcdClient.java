@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
  * The methods of {@link EtcdClient} that would block, as futures. They fail with {@link EtcdException}. Calls that are
  * in flight together have no order. Cancelling a future gives the call up, but does not undo a write. Thread-safe.
  *
- * <p>A lock, lease or watch that arrives after the timeout of a {@code get} on its future, or after the {@code
- * orTimeout} of a direct stage, is given up, unless it is fetched from the future within five seconds.
+ * <p>A lock, lease or watch may arrive after a {@code get} or a stage of its future has timed out. It is given up five
+ * seconds after its stages have ended, unless it is fetched, passed to {@code thenAccept} or used by then.
  */
 public interface AsyncEtcdClient {
     /** See {@link EtcdClient#get(String)}. */

@@ -85,15 +85,15 @@ public interface EtcdClient {
 
     /**
      * Waits for the lock without a time limit, also through outages. Callers get it in the order of their arrival,
-     * together with those of {@code etcdctl lock}. It is not reentrant. As in etcd, all keys under {@code name/} belong
+     * together with those of {@code etcdctl lock}; beyond 128 waiters of one node, other nodes may overtake. It is not reentrant. As in etcd, all keys under {@code name/} belong
      * to the lock, so one name must not be a folder of another.
      */
     Lock lock(String name) throws InterruptedException;
 
     /**
-     * Like {@link #lock}, but gives up after this time: with an empty result behind another holder, and as
-     * {@code UNAVAILABLE} if the cluster has not answered. It has at least a second for that answer. Zero tries once,
-     * within the client's timeout.
+     * Like {@link #lock}, but gives up after this time: with an empty result behind another caller, and as
+     * {@code UNAVAILABLE} if the cluster has not answered. Even a free lock takes three requests, so a very short wait
+     * is extended to 100 ms for each that is sent. Zero tries once, within the client's timeout.
      */
     Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
 

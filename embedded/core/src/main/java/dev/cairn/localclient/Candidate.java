@@ -6,7 +6,6 @@ import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Leadership;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
@@ -18,17 +17,15 @@ import org.jspecify.annotations.Nullable;
  * Campaigns, runs the callbacks of its term one after the other, and campaigns again. The methods of {@link Candidacy}
  * are for any thread; the state is confined to the client thread.
  */
-final class Candidate implements Candidacy, Activity {
+final class Candidate extends BackgroundActivity implements Candidacy {
     /** Keeps a callback that throws, or a full store, from causing a busy loop. */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Caller caller;
-    private final Connection connection;
     private final String election;
     private final String value;
     private final Consumer<? super Leadership> onElected;
     private final Runnable onDeposed;
-    private final Notice<Void> ended;
     private final ClientThread.Timer pause;
 
     /** Ends the lead of a closed candidate whose callbacks do not return. */
@@ -43,13 +40,12 @@ final class Candidate implements Candidacy, Activity {
 
     Candidate(
             Caller caller, String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed) {
+        super(caller.connection());
         this.caller = caller;
-        this.connection = caller.connection();
         this.election = Objects.requireNonNull(election, "election");
         this.value = Objects.requireNonNull(value, "value");
         this.onElected = Objects.requireNonNull(onElected, "onElected");
         this.onDeposed = Objects.requireNonNull(onDeposed, "onDeposed");
-        this.ended = new Notice<>(connection);
         this.pause = connection.thread.newTimer(this::start);
         this.patience = connection.thread.newTimer(this::abort);
     }
@@ -64,9 +60,7 @@ final class Candidate implements Candidacy, Activity {
         if (failure.reason() == Reason.NO_SPACE) {
             pause.set(PAUSE_NANOS);
         } else {
-            ended.fail(failure);
-            abort();
-            connection.warn("candidacy for " + election + " has ended", failure);
+            abortWith("candidacy for " + election + " has ended", failure);
         }
     }
 
@@ -81,7 +75,7 @@ final class Candidate implements Candidacy, Activity {
         }
         Term current = term;
         if (current == null) {
-            connection.announceEnd(ended);
+            announceEnd();
         } else {
             current.end();
         }
@@ -92,11 +86,6 @@ final class Candidate implements Candidacy, Activity {
     public Optional<Leadership> leadership() {
         Term current = term;
         return current != null && !closed && current.lock.isHeld() ? Optional.of(current.lock) : Optional.empty();
-    }
-
-    @Override
-    public CompletableFuture<Void> ended() {
-        return ended.newFuture();
     }
 
     @Override

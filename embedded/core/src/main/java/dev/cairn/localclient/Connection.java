@@ -40,6 +40,7 @@ public final class Connection {
             0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> threads.newThread("etcd-decode", task));
 
     final Revocations revocations = new Revocations();
+    final Contenders contenders;
     final QuorumMonitor quorum;
 
     /** The asynchronous calls whose stages have not returned. */
@@ -88,6 +89,7 @@ public final class Connection {
         this.onFailure = onFailure;
         thread = new ClientThread(threads, clock, this::recover);
         callbacks = new CallbackPool(threads, thread);
+        contenders = new Contenders(thread);
         quorum = new QuorumMonitor(this);
         Consumer<Throwable> recoveryLater = cause -> thread.execute(() -> recover(cause));
         threads.onError(cause -> OutOfMemory.outlast(recoveryLater, cause));
@@ -99,7 +101,7 @@ public final class Connection {
         thread.execute(() -> callbacks.enqueue(listener));
     }
 
-    /** Logs on a callback thread of its own, because an appender may block or throw. Any thread. */
+    /** Logs on a callback thread, because the cause's methods may be code of the application. Any thread. */
     void warn(String message, Throwable cause) {
         notifyListener(() -> LOG.warn("{}: {}", message, cause.toString(), cause));
     }
@@ -200,8 +202,12 @@ public final class Connection {
         }
     }
 
-    /** Waits a second for the callbacks that are due after {@link #close}. */
+    /** Waits a second for the callbacks that are due after {@link #close}. An interrupt stays pending. */
     public void awaitThreads() {
+        boolean interrupted = Thread.interrupted();
         threads.awaitEnd(THREADS_LIMIT);
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

@@ -28,11 +28,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Every step can be repeated, so the place in the queue outlasts an outage, and a contender whose lease does not
  * queues again. The services for locks give the place up at the first error instead.
  *
- * <p>The result is empty if the wait ends behind another holder.
+ * <p>The result is empty if the wait ends behind another contender.
  */
 final class Contender extends Operation<Optional<HeldLock>> {
-    /** Even a free lock takes two writes and a read, so a shorter wait could never get it. */
-    private static final long FIRST_LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /**
+     * Even a free lock takes a grant, a write and a read. Each of them gets this time, or a very short wait could never
+     * win.
+     */
+    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Caller caller;
     private final String name;
@@ -41,7 +44,7 @@ final class Contender extends Operation<Optional<HeldLock>> {
     private final long waitNanos;
     private final ClientThread.Timer patience;
     private @Nullable RenewedLease lease;
-    private boolean sawHolder;
+    private boolean behindOthers;
     private boolean won;
 
     Contender(Caller caller, String name, String value, Duration wait) {
@@ -64,22 +67,39 @@ final class Contender extends Operation<Optional<HeldLock>> {
 
     @Override
     void begin() {
-        long timeoutNanos = Caller.nanosOf(caller.timeout());
-        endAfter(waitNanos == 0 ? timeoutNanos : Math.max(waitNanos, Math.min(timeoutNanos, FIRST_LOOK_NANOS)));
-        queue();
+        if (caller.connection().contenders.add(name, this)) {
+            allowSteps(1);
+            queue();
+        } else {
+            waitBehindOthers();
+        }
+    }
+
+    private void allowSteps(int steps) {
+        if (!behindOthers) {
+            long timeoutNanos = Caller.nanosOf(caller.timeout());
+            endAfter(waitNanos == 0 ? timeoutNanos : Math.max(waitNanos, Math.min(timeoutNanos, steps * STEP_NANOS)));
+        }
+    }
+
+    private void waitBehindOthers() {
+        behindOthers = true;
+        endAfter(waitNanos);
     }
 
     private void endAfter(long nanos) {
         patience.set(createdNanos + nanos - caller.connection().thread.now());
     }
 
-    private void queue() {
+    /** Takes the last place in the store's queue. */
+    void queue() {
         leave();
         run(RenewedLease.grant(caller), this::enter, this::fail);
     }
 
     private void enter(RenewedLease own) {
         lease = own;
+        allowSteps(2);
         String key = name + "/" + Long.toString(own.id(), 16);
         Txn entry = Txn.when(Compare.absent(key))
                 .then(Op.put(key, value).with(own), Op.get(Query.key(key)))
@@ -87,11 +107,15 @@ final class Contender extends Operation<Optional<HeldLock>> {
         Operation<KeyValue> entering = caller.repeatable(KVGrpc.getTxnMethod(), Messages.txn(entry))
                 .map(response ->
                         Messages.result(entry, response).pages().get(0).first().orElseThrow());
-        run(entering, entered -> look(new HeldLock(caller, own, key, entered.createRevision())), this::failed);
+        run(
+                entering,
+                entered -> readPredecessor(new HeldLock(caller, own, key, entered.createRevision())),
+                this::failed);
     }
 
     /** Reads the newest older key, provided that the contender's own one still exists. */
-    private void look(HeldLock place) {
+    private void readPredecessor(HeldLock place) {
+        allowSteps(3);
         RangeRequest.Builder older = Messages.range(queueOf(name).keysOnly().limit(1)).toBuilder()
                 .setSortTarget(RangeRequest.SortTarget.CREATE)
                 .setSortOrder(RangeRequest.SortOrder.DESCEND)
@@ -99,10 +123,10 @@ final class Contender extends Operation<Optional<HeldLock>> {
         TxnRequest request = Messages.txn(Txn.when(place.held())).toBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestRange(older))
                 .build();
-        run(caller.repeatable(KVGrpc.getTxnMethod(), request), response -> looked(place, response), this::failed);
+        run(caller.repeatable(KVGrpc.getTxnMethod(), request), response -> winOrWait(place, response), this::failed);
     }
 
-    private void looked(HeldLock place, TxnResponse response) {
+    private void winOrWait(HeldLock place, TxnResponse response) {
         if (!response.getSucceeded() || !place.isHeld()) {
             queue();
             return;
@@ -110,16 +134,16 @@ final class Contender extends Operation<Optional<HeldLock>> {
         RangeResponse older = response.getResponses(0).getResponseRange();
         if (older.getKvsCount() == 0) {
             place.watchKey();
+            place.lease().markUnused();
             won = true;
             succeed(Optional.of(place));
             return;
         }
-        sawHolder = true;
-        endAfter(waitNanos);
+        waitBehindOthers();
         KeyRange key = KeyRange.of(older.getKvs(0).getKey().toByteArray(), new byte[0]);
         run(
                 EventStream.firstChange(caller, key, response.getHeader().getRevision()),
-                changed -> look(place),
+                changed -> readPredecessor(place),
                 this::fail);
     }
 
@@ -132,7 +156,7 @@ final class Contender extends Operation<Optional<HeldLock>> {
     }
 
     private void timeOut() {
-        if (sawHolder) {
+        if (behindOthers) {
             succeed(Optional.empty());
         } else {
             fail(unfinished(Reason.UNAVAILABLE, "timed out while queueing for " + name));
@@ -146,8 +170,15 @@ final class Contender extends Operation<Optional<HeldLock>> {
         }
     }
 
+    void leaveIfUnused() {
+        if (lease != null) {
+            lease.abortIfUnused();
+        }
+    }
+
     @Override
     void cleanUp() {
+        caller.connection().contenders.remove(name, this);
         patience.cancel();
         if (!won) {
             leave();

@@ -56,6 +56,7 @@ final class HeldLock implements Leadership {
 
     @Override
     public long fencingToken() {
+        lease.markUsed();
         return createRevision;
     }
 

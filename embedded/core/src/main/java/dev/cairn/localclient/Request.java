@@ -39,6 +39,7 @@ final class Request<T> implements Activity {
     // Set before the start.
     private CompletableFuture<T> outcome = new CompletableFuture<>();
     private boolean async;
+    private long dueNanos;
     private long bytes;
     private @Nullable Consumer<T> disposal;
 
@@ -54,6 +55,7 @@ final class Request<T> implements Activity {
         this.operation = operation;
         this.limit = limit;
         this.createdNanos = connection.thread.now();
+        this.dueNanos = createdNanos + Caller.nanosOf(limit);
         this.timeout = connection.thread.newTimer(
                 () -> giveUp(Reason.UNAVAILABLE, "timed out after " + GoDuration.format(limit)));
     }
@@ -61,6 +63,12 @@ final class Request<T> implements Activity {
     /** For a result that holds something. The action runs on the client thread if the caller does not take it. */
     Request<T> orDispose(Consumer<T> action) {
         disposal = action;
+        return this;
+    }
+
+    /** For an operation that keeps its own time limit. */
+    Request<T> dueAfter(Duration wait) {
+        dueNanos = createdNanos + Caller.nanosOf(wait);
         return this;
     }
 
@@ -173,7 +181,7 @@ final class Request<T> implements Activity {
         if (dispose == null) {
             settle(() -> outcome.complete(result));
         } else if (outcome instanceof TrackedFuture<T> tracked) {
-            settle(() -> tracked.offer(result, connection.thread, dispose));
+            settle(() -> tracked.offer(result, connection.thread, () -> dispose.accept(result)));
         } else {
             settle(() -> outcome.complete(result));
             checkReceipt(() -> dispose.accept(result));
@@ -192,7 +200,7 @@ final class Request<T> implements Activity {
         if (async) {
             receipt = Receipt.TAKEN;
             Consumer<Throwable> failing = outcome::completeExceptionally;
-            connection.callbacks.enqueue(() -> {
+            connection.callbacks.enqueue(dueNanos, () -> {
                 connection.asyncBytes.addAndGet(-bytes);
                 try {
                     completion.run();

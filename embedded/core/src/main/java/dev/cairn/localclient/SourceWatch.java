@@ -9,7 +9,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -18,21 +17,19 @@ import org.jspecify.annotations.Nullable;
  * Hands the items of a source to the application. It keeps one item ready. The methods of {@link Watch} are for any
  * thread; the state is confined to the client thread.
  */
-final class SourceWatch<T> implements Watch<T>, Activity {
-    private final Connection connection;
+final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     private final ItemSource<T> source;
-    private final Notice<Void> ended;
     private final AtomicBoolean listening = new AtomicBoolean();
     private volatile boolean closed;
+    private volatile boolean polled;
 
     private final Deque<Poll> polls = new ArrayDeque<>(1);
     private @Nullable T ready;
     private @Nullable EtcdException failure;
 
     private SourceWatch(Connection connection, ItemSource<T> source) {
-        this.connection = connection;
+        super(connection);
         this.source = source;
-        this.ended = new Notice<>(connection);
     }
 
     static <T> Watch<T> open(Connection connection, ItemSource<T> source) {
@@ -73,10 +70,16 @@ final class SourceWatch<T> implements Watch<T>, Activity {
     public void abort() {
         closed = true;
         ready = null;
-        connection.announceEnd(ended);
+        announceEnd();
         fail(new EtcdException(Reason.CLOSED, "the watch is closed"));
         source.close();
         connection.forget(this);
+    }
+
+    void abortIfUnused() {
+        if (!polled && !listening.get()) {
+            abort();
+        }
     }
 
     @Override
@@ -86,6 +89,7 @@ final class SourceWatch<T> implements Watch<T>, Activity {
 
     @Override
     public Optional<T> poll(Duration wait) throws InterruptedException {
+        polled = true;
         return new Request<>(connection, new Poll(wait), Caller.FOREVER).awaitInterruptibly();
     }
 
@@ -120,16 +124,8 @@ final class SourceWatch<T> implements Watch<T>, Activity {
 
     private void endListener(Throwable cause) {
         if (!closed) {
-            ended.fail(cause);
-            abort();
-            // Few applications look at the future.
-            connection.warn("watch has ended", cause);
+            abortWith("watch has ended", cause);
         }
-    }
-
-    @Override
-    public CompletableFuture<Void> ended() {
-        return ended.newFuture();
     }
 
     @Override

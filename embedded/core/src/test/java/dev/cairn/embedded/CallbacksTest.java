@@ -21,12 +21,9 @@ import dev.cairn.localclient.Endpoint;
 import dev.cairn.localclient.LocalClient;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -43,7 +40,7 @@ class CallbacksTest {
 
     @AfterEach
     void close() {
-        blocked.release(1000);
+        blocked.release(10_000);
         etcd.close();
     }
 
@@ -59,6 +56,45 @@ class CallbacksTest {
         CompletableFuture<Void> lost = lock.lost();
         client.async().delete(KeyRange.key(lock.key())).get();
         lost.get();
+    }
+
+    @Test
+    void shouldReportTimeoutsBeforeTheStagesThatWaitForAThread() throws Exception {
+        int stages = 3000;
+        etcd.member(0).pause();
+        for (int i = 0; i < stages; i++) {
+            client.async().get(Query.key("k").serializable()).thenRun(blocked::acquireUninterruptibly);
+        }
+        etcd.member(0).resume();
+        client.get("k");
+        etcd.member(0).pause();
+
+        Duration limit = Duration.ofMillis(50);
+        assertThatThrownBy(client.withTimeout(limit).async().get("k")::get).hasMessageContaining("timed out");
+        assertThatThrownBy(client.async().tryLock("/lock", limit)::get).hasMessageContaining("timed out");
+        assertThat(blocked.getQueueLength()).isLessThan(stages / 2);
+    }
+
+    @Test
+    void shouldAwaitItsCallbackThreadsWhenAnInterruptedThreadCloses() throws Exception {
+        Connection connection = new Connection(Optional::empty, false, 1 << 20, System::nanoTime, failure -> {});
+        Thread closer = Thread.currentThread();
+        AtomicBoolean closed = new AtomicBoolean();
+        CompletableFuture<Thread> callback = new CompletableFuture<>();
+        connection.notifyListener(() -> {
+            callback.complete(Thread.currentThread());
+            while (!closed.get() || closer.getState() == Thread.State.RUNNABLE) {
+                Thread.yield();
+            }
+        });
+        Thread thread = callback.get();
+        connection.close(Duration.ZERO);
+        closer.interrupt();
+        closed.set(true);
+        connection.awaitThreads();
+        boolean alive = thread.isAlive();
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(alive).isFalse();
     }
 
     @Test
@@ -82,29 +118,6 @@ class CallbacksTest {
         Lock lock = client.lock("/lock");
         assertThat(Stream.generate(lock::lost).limit(100_000).distinct().count())
                 .isLessThan(2000);
-    }
-
-    @Test
-    void shouldReleaseOnlyThoseLocksWhoseCallersHaveLeft() throws Exception {
-        List<Lock> held = List.of(
-                client.lock("/kept/fetched"),
-                client.lock("/kept/ignored"),
-                client.lock("/left/get"),
-                client.lock("/left/stage"));
-        client.async().lock("/kept/ignored");
-        client.async().lock("/left/stage").thenAccept(Lock::close).cancel(false);
-        CompletableFuture<Lock> fetched = client.async().lock("/kept/fetched");
-        for (CompletableFuture<Lock> future : List.of(fetched, client.async().lock("/left/get"))) {
-            assertThatThrownBy(() -> future.get(1, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
-        }
-        awaitCount(client, "/", 8);
-        held.get(0).close();
-        Lock kept = fetched.get();
-        held.forEach(Lock::close);
-
-        awaitCount(client, "/left/", 0);
-        assertThat(kept.isHeld()).isTrue();
-        assertThat(client.get(Query.prefix("/kept/")).count()).isEqualTo(2);
     }
 
     @Test

@@ -18,6 +18,8 @@ import dev.cairn.client.Op;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.Watch;
+import dev.cairn.localclient.Connection;
+import dev.cairn.localclient.LocalClient;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proto.v3lockpb.LockRequest;
 import dev.cairn.proto.v3lockpb.LockResponse;
@@ -29,6 +31,9 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -219,9 +224,42 @@ class LocksTest {
 
     @Test
     void shouldKeepToTheWaitOfATryWithoutAQuorum() {
-        etcd.member(0).pause();
-        assertFails(
-                Reason.UNAVAILABLE,
-                () -> client.withTimeout(Duration.ofHours(1)).tryLock("/lock", Duration.ofMillis(10)));
+        AtomicLong nanos = new AtomicLong();
+        Connection connection = new Connection(Optional::empty, false, 1 << 20, nanos::get, failure -> {});
+        try {
+            Duration wait = Duration.ofMillis(100);
+            Future<?> trying = new LocalClient(connection).async().tryLock("/lock", wait);
+            nanos.addAndGet(wait.toNanos());
+            assertThatThrownBy(() -> trying.get(10, TimeUnit.SECONDS))
+                    .cause()
+                    .hasFieldOrPropertyWithValue("reason", Reason.UNAVAILABLE);
+        } finally {
+            connection.close(Duration.ZERO);
+        }
+    }
+
+    @Test
+    void shouldKeepMostOfAThousandWaitersOutOfTheStore() throws Exception {
+        Lock first = client.lock("/lock");
+        List<CompletableFuture<Lock>> waiters =
+                Stream.generate(() -> client.async().lock("/lock")).limit(1000).toList();
+        assertThat(client.tryLock("/lock", Duration.ZERO)).isEmpty();
+        client.lock("/other").close();
+        await().untilAsserted(() ->
+                assertThat(client.get(Query.prefix("/lock/")).count()).isEqualTo(129));
+
+        waiters.subList(100, 900).forEach(waiter -> waiter.cancel(false));
+        List<CompletableFuture<Void>> served = waiters.stream()
+                .filter(waiter -> !waiter.isCancelled())
+                .map(waiter -> waiter.thenAccept(Lock::close))
+                .toList();
+        first.close();
+        for (CompletableFuture<Void> each : served) {
+            each.get();
+        }
+        assertThat(waiters.subList(900, 1000))
+                .map(waiter -> waiter.join().fencingToken())
+                .isSorted();
+        awaitCount(client, "/lock/", 0);
     }
 }
