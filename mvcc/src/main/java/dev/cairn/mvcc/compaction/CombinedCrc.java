@@ -21,6 +21,7 @@ final class CombinedCrc {
     /** The CRC up to and including the last part that was given by its CRC. */
     private int head;
 
+    private long headBytes;
     private final CRC32C tail = new CRC32C();
     private long tailBytes;
 
@@ -35,10 +36,16 @@ final class CombinedCrc {
     }
 
     /** Adds a part by its CRC and length. */
-    void combine(int crc, int bytes) {
+    void combine(int crc, long bytes) {
         head = shift(value(), bytes) ^ crc;
+        headBytes += tailBytes + bytes;
         tail.reset();
         tailBytes = 0;
+    }
+
+    /** The length of all parts. */
+    long bytes() {
+        return headBytes + tailBytes;
     }
 
     int value() {

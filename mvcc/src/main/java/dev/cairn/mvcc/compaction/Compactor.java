@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Digests.</b> Requests are processed one after the other, and each stores its digest. So the members of a
  * cluster return the same digest for a compacted revision, however far each of them has come. Only a compaction that is
  * resumed after a restart stores none: some of what it should hash may already be removed. (etcd stores none either
- * when the previous compaction was still running.)
+ * when the previous compaction was still running.) The unchanged part of a digest comes from a {@link HashCache}.
  *
  * <p><b>Bound.</b> At most {@link #WAITING_MAX} requests wait. A further one is merged with the last, and the merged
  * request stores no digest.
@@ -83,6 +83,7 @@ public final class Compactor {
     // Guarded by the flusher's lock.
     private long durable;
     private @Nullable Run run;
+    private HashCache cache;
 
     /**
      * A requested compaction.
@@ -104,9 +105,9 @@ public final class Compactor {
         final long startedNanos = System.nanoTime();
         long removed;
 
-        Run(Request request) {
+        Run(Request request, @Nullable KvHash hash) {
             this.request = request;
-            this.hash = request.hashed() ? KvHash.ofCompaction(request.revision(), request.from()) : null;
+            this.hash = hash;
             this.position = Layout.revisionKey(Math.max(0, request.from()), 0);
         }
     }
@@ -124,6 +125,7 @@ public final class Compactor {
         this.pins = pins;
         this.meter = options.meter();
         this.batchMax = options.compactionBatchMax();
+        this.cache = new HashCache(batchMax);
         this.finished = finished;
         this.durable = scheduled;
         if (scheduled > finished) {
@@ -137,6 +139,7 @@ public final class Compactor {
      */
     public void restart(long finishedThere, long scheduledThere) {
         run = null;
+        dropHashCache();
         durable = scheduledThere;
         List<Runnable> due;
         synchronized (lock) {
@@ -148,6 +151,12 @@ public final class Compactor {
             due = dueWaiters(finishedThere);
         }
         due.forEach(Runnable::run);
+    }
+
+    /** Makes the next digest read all records, so that it covers a new file. Flusher's lock. */
+    public void dropHashCache() {
+        // A digest in progress completes with the old cache.
+        cache = new HashCache(batchMax);
     }
 
     /** Removes the waiters whose compaction is finished, and returns their callbacks. The caller has the lock. */
@@ -233,7 +242,7 @@ public final class Compactor {
                 }
                 waiting.removeFirst();
             }
-            run = new Run(next);
+            run = new Run(next, next.hashed() ? beginHash(next) : null);
         }
         Run current = run;
         if (current.hash != null) {
@@ -248,6 +257,11 @@ public final class Compactor {
             finish(current);
         }
         return true;
+    }
+
+    private KvHash beginHash(Request request) {
+        cache.begin(request.from(), state.keys());
+        return KvHash.ofCompaction(request.revision(), request.from(), cache);
     }
 
     private void hash(Run current, KvHash hash) {

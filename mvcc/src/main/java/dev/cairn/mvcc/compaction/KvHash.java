@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,10 +43,20 @@ public final class KvHash {
 
     private final long revision;
     private final long compacted;
-    private final boolean compacting;
+
+    /** Null unless this is the digest of a compaction. */
+    private final @Nullable HashCache cache;
+
     private final CombinedCrc crc = new CombinedCrc();
     private byte[] position = Layout.revisionKey(0, 0);
-    private @Nullable Boolean anythingKept;
+    private Phase phase = Phase.START;
+    private boolean anythingKept;
+
+    /** The next segment of the cache. */
+    private int segment;
+
+    /** How many more records or cached segments the current step may process. */
+    private long budget;
 
     /**
      * For a compaction: a bit for each old revision that may have a successor. The previous compaction has finished, so
@@ -54,72 +65,115 @@ public final class KvHash {
      */
     private final BitSet superseded = new BitSet();
 
-    /** Whether the steps still fill the filter. */
-    private boolean filtering;
+    /** Only a compaction that keeps something has the two phases in the middle. */
+    private enum Phase {
+        START,
+        /** Finds the old revisions that newer ones supersede. */
+        FILTER,
+        /** Hashes the old revisions, those up to {@code compacted}, through the cache. */
+        OLD,
+        /** Hashes all remaining revisions. */
+        REST
+    }
 
-    private KvHash(long revision, long compacted, boolean compacting) {
+    private KvHash(long revision, long compacted, @Nullable HashCache cache) {
         this.revision = revision;
         this.compacted = compacted;
-        this.compacting = compacting;
+        this.cache = cache;
         crc.update(BUCKET);
-        if (compacting && compacted > 0) {
-            filtering = true;
-            position = Layout.revisionKey(compacted + 1, 0);
-        }
     }
 
     /** The digest that {@code HashKV} returns for a revision that was not compacted. */
     public static KvHash of(long revision, long compacted) {
-        return new KvHash(revision, compacted, false);
+        return new KvHash(revision, compacted, null);
     }
 
     /**
      * The digest that a compaction at {@code revision} stores; {@code compacted} is the compaction before it. It
      * differs in one point: a compaction also keeps tombstones at its own revision, so these count as something kept.
+     *
+     * @param cache has begun a pass
      */
-    static KvHash ofCompaction(long revision, long compacted) {
-        return new KvHash(revision, compacted, true);
+    static KvHash ofCompaction(long revision, long compacted, HashCache cache) {
+        return new KvHash(revision, compacted, cache);
     }
 
     /** Processes the next revisions, at most {@code most}. Returns whether the digest is complete. */
     public boolean step(ReadView view, long most) {
         ReadTxn txn = view.txn();
-        if (anythingKept == null) {
-            anythingKept = view.range(ALL_KEYS, revision).next() || (compacting && hasTombstoneAtRevision(txn));
-        }
-        if (filtering) {
-            if (!scan(txn, most, (at, record) -> filter(RevisionRecord.previousOf(record)))) {
-                return false;
+        budget = most;
+        if (phase == Phase.START) {
+            anythingKept = view.range(ALL_KEYS, revision).next() || (cache != null && hasTombstoneAtRevision(txn));
+            if (cache != null && compacted > 0 && anythingKept) {
+                enter(Phase.FILTER, compacted + 1);
+            } else {
+                enter(Phase.REST, 0);
             }
-            filtering = false;
-            position = Layout.revisionKey(0, 0);
         }
-        boolean leavesOutSuperseded = anythingKept;
-        return scan(txn, most, (at, record) -> add(view, at, record, leavesOutSuperseded));
+        if (cache != null && phase == Phase.FILTER && filter(txn, cache)) {
+            enter(Phase.OLD, 0);
+        }
+        if (cache != null && phase == Phase.OLD && hashOld(view, cache)) {
+            CombinedCrc old = cache.finish(revision);
+            crc.combine(old.value(), old.bytes());
+            enter(Phase.REST, compacted + 1);
+        }
+        return phase == Phase.REST && hash(view, revision, main -> crc);
     }
 
-    /** Visits the next records. Returns whether the last one up to the hashed revision was among them. */
-    private boolean scan(ReadTxn txn, long most, BiConsumer<Revision, ByteBuffer> visitor) {
+    private void enter(Phase next, long fromMain) {
+        phase = next;
+        position = Layout.revisionKey(fromMain, 0);
+    }
+
+    private boolean filter(ReadTxn txn, HashCache cache) {
+        return scan(txn, revision, (at, record) -> {
+            Revision previous = RevisionRecord.previousOf(record);
+            if (previous != null && previous.main() <= compacted) {
+                superseded.set(bitOf(previous));
+                cache.invalidate(previous.main());
+            }
+        });
+    }
+
+    private boolean hashOld(ReadView view, HashCache cache) {
+        for (; segment < cache.segments(); segment++) {
+            long lastMain = cache.lastMain(segment);
+            if (budget > 0 && cache.reuse(segment)) {
+                budget--;
+            } else if (budget == 0 || !hash(view, lastMain, cache::add)) {
+                return false;
+            }
+            position = Layout.revisionKey(lastMain + 1, 0);
+        }
+        return hash(view, compacted, cache::add);
+    }
+
+    /** @param target returns the CRC for the next record, given its main revision */
+    private boolean hash(ReadView view, long lastMain, LongFunction<CombinedCrc> target) {
+        return scan(view.txn(), lastMain, (at, record) -> {
+            if (isHashed(view, at, record)) {
+                update(target.apply(at.main()), at, record);
+            }
+        });
+    }
+
+    /** Visits the next records up to a main revision. Returns false if the budget ends before them. */
+    private boolean scan(ReadTxn txn, long lastMain, BiConsumer<Revision, ByteBuffer> visitor) {
         try (Cursor cursor = txn.cursor(Layout.REV)) {
-            long examined = 0;
             for (boolean found = cursor.seek(position); found; found = cursor.next()) {
                 Revision at = Layout.revisionAt(cursor.key(), 0);
-                if (at.main() > revision) {
+                if (at.main() > lastMain) {
                     break;
                 }
-                if (examined++ == most) {
-                    position = Layout.revisionKey(at.main(), at.sub());
+                if (budget == 0) {
+                    position = Layout.revisionKey(at);
                     return false;
                 }
+                budget--;
                 visitor.accept(at, cursor.value());
             }
             return true;
-        }
-    }
-
-    private void filter(@Nullable Revision previous) {
-        if (previous != null && previous.main() <= compacted) {
-            superseded.set(bitOf(previous));
         }
     }
 
@@ -140,20 +194,21 @@ public final class KvHash {
         }
     }
 
-    private void add(ReadView view, Revision at, ByteBuffer record, boolean leavesOutSuperseded) {
-        boolean tombstone = RevisionRecord.isTombstone(record);
-        ByteBuffer keyValue = RevisionRecord.stored(record);
-        if (at.main() <= compacted) {
-            if (tombstone && at.main() == compacted) {
-                return;
-            }
-            if (leavesOutSuperseded && (tombstone || !isKept(view, at, CompressedKeyValue.fields(keyValue)))) {
-                return;
-            }
+    private boolean isHashed(ReadView view, Revision at, ByteBuffer record) {
+        if (at.main() > compacted) {
+            return true;
         }
-        crc.update(EtcdRevision.encode(at, tombstone));
+        if (RevisionRecord.isTombstone(record)) {
+            return !anythingKept && at.main() < compacted;
+        }
+        return !anythingKept || isKept(view, at, CompressedKeyValue.fields(RevisionRecord.stored(record)));
+    }
+
+    private static void update(CombinedCrc crc, Revision at, ByteBuffer record) {
+        ByteBuffer keyValue = RevisionRecord.stored(record);
+        crc.update(EtcdRevision.encode(at, RevisionRecord.isTombstone(record)));
         if (CompressedKeyValue.isCompressed(keyValue)) {
-            // Each compaction hashes all live values; decompressing them would take most of its time.
+            // Decompressing the values would take most of the time.
             crc.combine(CompressedKeyValue.checksum(keyValue), CompressedKeyValue.length(keyValue));
         } else {
             crc.update(keyValue);
@@ -166,7 +221,7 @@ public final class KvHash {
             // The mark of a bumped revision. For etcd it is a live key with an empty name.
             return true;
         }
-        if (compacting && !superseded.get(bitOf(at))) {
+        if (cache != null && !superseded.get(bitOf(at))) {
             return true;
         }
         ByteBuffer entry = ReadView.IDX.get(view.txn(), KeyValues.keyOf(keyValue));

@@ -411,6 +411,7 @@ public final class StoreFlusher implements Flusher {
         try {
             state.checkWritable();
             flushCompletely();
+            compactor.dropHashCache();
             return state.backend().defragment(throttle);
         } catch (BackendException e) {
             // After any other failure of the copy, the store is as sound as before.
