@@ -1,11 +1,8 @@
 package dev.cairn.lease;
 
 import com.google.protobuf.ByteString;
-import java.util.ArrayList;
-import java.util.Collections;
+import dev.cairn.mvcc.LeasedKey;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +53,7 @@ final class Lease {
     Lease previous;
 
     /**
-     * The attached keys: null, a single key, or a concurrent set of several. Most leases have one key, for which a set
+     * The attached keys: null, a single key, or a {@link LeaseKeySet}. Most leases have one key, for which a set
      * would cost more than the lease itself. Written by the apply loop only.
      */
     private volatile @Nullable Object keys;
@@ -121,57 +118,50 @@ final class Lease {
     }
 
     /** Returns false if the key was attached already. */
-    boolean attach(ByteString key) {
+    boolean attach(LeasedKey attached) {
         Object held = keys;
         if (held == null) {
-            keys = key;
+            keys = attached.key();
             return true;
         }
-        if (!(held instanceof ByteString only)) {
-            return set(held).add(key);
+        if (held instanceof LeaseKeySet several) {
+            return several.add(attached);
         }
-        if (only.equals(key)) {
+        if (held.equals(attached.key())) {
             return false;
         }
-        Set<ByteString> several = ConcurrentHashMap.newKeySet(2);
-        several.add(only);
-        several.add(key);
-        keys = several;
+        LeaseKeySet both = new LeaseKeySet((ByteString) held);
+        both.add(attached);
+        keys = both;
         return true;
+    }
+
+    /** As {@link #attach}, for a key whose previous version may be attached. */
+    boolean update(LeasedKey previous, LeasedKey newest) {
+        return keys instanceof LeaseKeySet several ? several.replace(previous, newest) : attach(newest);
     }
 
     /** Returns false if the key was not attached. */
-    boolean detach(ByteString key) {
-        Object held = keys;
-        if (held == null || !holds(key)) {
+    boolean detach(LeasedKey detached) {
+        if (keys instanceof LeaseKeySet several) {
+            boolean removed = several.remove(detached);
+            if (several.isEmpty()) {
+                keys = null;
+            }
+            return removed;
+        }
+        if (!detached.key().equals(keys)) {
             return false;
         }
-        if (held instanceof ByteString || set(held).size() == 1) {
-            keys = null;
-        } else {
-            set(held).remove(key);
-        }
+        keys = null;
         return true;
     }
 
-    boolean holds(ByteString key) {
+    LeaseKeySet.Snapshot keys() {
         Object held = keys;
-        return held instanceof ByteString only
-                ? only.equals(key)
-                : held != null && set(held).contains(key);
-    }
-
-    /** A copy of the attached keys, in no particular order. */
-    List<ByteString> keys() {
-        Object held = keys;
-        if (held == null) {
-            return Collections.emptyList();
+        if (held instanceof ByteString only) {
+            return new LeaseKeySet.Snapshot(List.of(only), List.of());
         }
-        return held instanceof ByteString only ? List.of(only) : new ArrayList<>(set(held));
-    }
-
-    @SuppressWarnings("unchecked") // attach() stores nothing else.
-    private static Set<ByteString> set(Object held) {
-        return (Set<ByteString>) held;
+        return held instanceof LeaseKeySet several ? several.snapshot() : LeaseKeySet.Snapshot.EMPTY;
     }
 }

@@ -4,13 +4,14 @@ import com.google.protobuf.ByteString;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.LeaseAttachments;
+import dev.cairn.mvcc.LeasedKey;
+import dev.cairn.mvcc.LeasedKeyLookup;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -67,7 +68,8 @@ import org.jspecify.annotations.Nullable;
  *       and snapshots, backups and digests are made from the keys themselves.
  * </ul>
  *
- * <p>See {@link AttachmentProgress}.
+ * <p>See {@link AttachmentProgress}. A lease with many keys holds only their revisions ({@link LeaseKeySet}), so
+ * listing its keys reads the store.
  *
  * <h2>Time</h2>
  *
@@ -90,7 +92,7 @@ public final class Lessor implements LeaseAttachments {
     /** The memory that a lease takes, with its entry in the map. */
     private static final int LEASE_BYTES = 128;
 
-    /** The memory that an attached key takes besides its bytes. */
+    /** The memory that a key takes besides its bytes, at the latest when its lease is revoked. */
     private static final int KEY_OVERHEAD_BYTES = 96;
 
     static final int SCAN_MILLIS = 500;
@@ -126,6 +128,9 @@ public final class Lessor implements LeaseAttachments {
     private final AtomicLong keyBytes = new AtomicLong();
 
     private final AttachmentProgress attaching = new AttachmentProgress();
+
+    /** Null until a store attaches its keys. */
+    private volatile @Nullable LeasedKeyLookup lookup;
 
     private final Object lock = new Object();
 
@@ -253,9 +258,10 @@ public final class Lessor implements LeaseAttachments {
         if (lease == null) {
             throw new LeaseException(LeaseException.Reason.LEASE_NOT_FOUND);
         }
-        List<ByteString> keys = sorted(lease.keys());
-        keys.forEach(key -> keyBytes.addAndGet(-bytesOf(key)));
+        // The write opens the log entry, so that a long lookup counts as its progress.
         tables.delete(Table.LEASE, LeaseFormat.key(id));
+        List<ByteString> keys = Objects.requireNonNull(attachedKeys(id));
+        keys.forEach(key -> keyBytes.addAndGet(-bytesOf(key)));
         synchronized (lock) {
             leases.remove(id);
             ExpiryWheel wheel = this.wheel;
@@ -309,19 +315,37 @@ public final class Lessor implements LeaseAttachments {
      * larger array.
      */
     @Override
-    public void attach(long lease, ByteString key) {
+    public void attach(long lease, LeasedKey key) {
         Lease held = leases.get(lease);
         if (held != null && held.attach(key)) {
-            keyBytes.addAndGet(bytesOf(key));
+            keyBytes.addAndGet(bytesOf(key.key()));
         }
     }
 
     @Override
-    public void detach(long lease, ByteString key) {
+    public void detach(long lease, LeasedKey key) {
         Lease held = leases.get(lease);
         if (held != null && held.detach(key)) {
-            keyBytes.addAndGet(-bytesOf(key));
+            keyBytes.addAndGet(-bytesOf(key.key()));
         }
+    }
+
+    @Override
+    public void update(long lease, LeasedKey previous, LeasedKey newest) {
+        Lease held = leases.get(lease);
+        if (held != null && held.update(previous, newest)) {
+            keyBytes.addAndGet(bytesOf(newest.key()));
+        }
+    }
+
+    @Override
+    public void setLookup(LeasedKeyLookup lookup) {
+        this.lookup = lookup;
+    }
+
+    @Override
+    public void invalidateKeys() {
+        attaching.begin();
     }
 
     // Changes of role.
@@ -467,13 +491,29 @@ public final class Lessor implements LeaseAttachments {
      * attaching its keys: use {@link #whenAttached} to learn when to ask again.
      */
     public @Nullable List<ByteString> attachedKeys(long id) {
-        int phase = attaching.phase();
-        if (!AttachmentProgress.isOver(phase)) {
-            return null;
+        while (true) {
+            LeasedKeyLookup store = lookup;
+            // Read first: no compaction up to this revision removes a version that is attached afterwards.
+            long compacted = store == null ? 0 : store.compactedRevision();
+            int phase = attaching.phase();
+            if (!AttachmentProgress.isOver(phase)) {
+                return null;
+            }
+            Lease lease = leases.get(id);
+            LeaseKeySet.Snapshot held = lease == null ? LeaseKeySet.Snapshot.EMPTY : lease.keys();
+            if (attaching.phase() != phase) {
+                return null;
+            }
+            List<ByteString> stored = held.revisions().isEmpty()
+                    ? List.of()
+                    : Objects.requireNonNull(lookup).keysAt(id, held.revisions(), compacted);
+            if (stored != null) {
+                List<ByteString> keys = new ArrayList<>(held.keys());
+                keys.addAll(stored);
+                keys.sort(KeyRange.KEY_ORDER);
+                return keys;
+            }
         }
-        Lease lease = leases.get(id);
-        List<ByteString> keys = lease == null ? Collections.emptyList() : sorted(lease.keys());
-        return attaching.phase() == phase ? keys : null;
     }
 
     /**
@@ -528,15 +568,15 @@ public final class Lessor implements LeaseAttachments {
         }
     }
 
-    /** An estimate of the memory that all leases and their keys take. */
+    /** An estimate of the memory that all leases and their keys need. It includes the room to revoke them. */
     public long heapBytes() {
         return (long) leases.size() * LEASE_BYTES + keyBytes.get();
     }
 
-    /** Whether the lease exists and the key is not attached to it. */
+    /** Whether the lease exists and the key does not name it. Reads the store. */
     public boolean wouldAttach(long lease, ByteString key) {
-        Lease held = leases.get(lease);
-        return held != null && !held.holds(key);
+        LeasedKeyLookup store = lookup;
+        return exists(lease) && (store == null || store.leaseOf(key) != lease);
     }
 
     private static long bytesOf(ByteString key) {
@@ -706,15 +746,6 @@ public final class Lessor implements LeaseAttachments {
     private static long saturatedAdd(long a, long b) {
         long sum = a + b;
         return sum < 0 ? Long.MAX_VALUE : sum;
-    }
-
-    private static List<ByteString> sorted(List<ByteString> keys) {
-        if (keys.size() < 2) {
-            return keys;
-        }
-        ByteString[] array = keys.toArray(new ByteString[0]);
-        Arrays.sort(array, KeyRange.KEY_ORDER);
-        return Arrays.asList(array);
     }
 
     /**

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.testing.Seed;
 import java.util.ArrayList;
@@ -92,13 +93,13 @@ class LessorModelTest {
                     if (lease != null) {
                         lease.keys.add(key);
                     }
-                    lessor.attach(id, key);
+                    lessor.attach(id, LeasedKey.of(key));
                 }
                 case 6 -> {
                     if (lease != null) {
                         lease.keys.remove(key);
                     }
-                    lessor.detach(id, key);
+                    lessor.detach(id, LeasedKey.of(key));
                 }
                 case 7, 8, 9 -> {
                     Renewal.State expected;
@@ -138,7 +139,7 @@ class LessorModelTest {
                 case 12 -> {
                     if (random.nextInt(6) == 0) {
                         lessor.restore();
-                        model.forEach((each, held) -> held.keys.forEach(k -> lessor.attach(each, k)));
+                        model.forEach((each, held) -> held.keys.forEach(k -> lessor.attach(each, LeasedKey.of(k))));
                         lessor.attachedAll();
                         primary = false;
                     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.lease.LeaseException.Reason;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.mvcc.Table;
 import java.util.ArrayList;
@@ -122,17 +123,17 @@ class LessorTest {
         lessor.grant(1, 60, at(0));
         lessor.grant(2, 60, at(0));
         for (String key : new String[] {"b", "a", "c", "a"}) {
-            lessor.attach(1, key(key));
+            lessor.attach(1, LeasedKey.of(key(key)));
         }
         ByteString high = ByteString.copyFrom(new byte[] {(byte) 0xff});
-        lessor.attach(1, high);
-        lessor.attach(2, key("only"));
-        lessor.attach(2, key("only"));
-        lessor.attach(3, key("nobody's"));
-        lessor.detach(1, key("b"));
-        lessor.detach(1, key("never attached"));
-        lessor.detach(2, key("never attached"));
-        lessor.detach(3, key("nobody's"));
+        lessor.attach(1, LeasedKey.of(high));
+        lessor.attach(2, LeasedKey.of(key("only")));
+        lessor.attach(2, LeasedKey.of(key("only")));
+        lessor.attach(3, LeasedKey.of(key("nobody's")));
+        lessor.detach(1, LeasedKey.of(key("b")));
+        lessor.detach(1, LeasedKey.of(key("never attached")));
+        lessor.detach(2, LeasedKey.of(key("never attached")));
+        lessor.detach(3, LeasedKey.of(key("nobody's")));
 
         assertThat(lessor.attachedKeys(1)).containsExactly(key("a"), key("c"), high);
         assertThat(lessor.attachedKeys(3)).isEmpty();
@@ -140,7 +141,7 @@ class LessorTest {
         assertThat(lessor.revoke(2)).containsExactly(key("only"));
         assertThat(lessor.exists(1)).isFalse();
         // The store detaches each deleted key afterwards.
-        lessor.detach(1, key("a"));
+        lessor.detach(1, LeasedKey.of(key("a")));
         assertRefused(Reason.LEASE_NOT_FOUND, () -> lessor.revoke(1));
         // The id may be used again; the new lease has no keys.
         lessor.grant(1, 60, at(0));
@@ -152,8 +153,8 @@ class LessorTest {
         lessor.grant(1, 60, at(0));
         lessor.restore();
         lessor.grant(2, 60, at(0));
-        lessor.attach(1, key("a"));
-        lessor.attach(2, key("b"));
+        lessor.attach(1, LeasedKey.of(key("a")));
+        lessor.attach(2, LeasedKey.of(key("b")));
         assertThat(lessor.attachedKeys(1)).isNull();
         assertThat(lessor.attachedKeys(3)).isNull();
         assertThatThrownBy(() -> lessor.revoke(1)).isInstanceOf(IllegalStateException.class);
@@ -205,15 +206,15 @@ class LessorTest {
     @Test
     void shouldForgetKeyWhenLastOneIsDetached() throws LeaseException {
         lessor.grant(1, 60, at(0));
-        lessor.attach(1, key("a"));
-        lessor.detach(1, key("a"));
+        lessor.attach(1, LeasedKey.of(key("a")));
+        lessor.detach(1, LeasedKey.of(key("a")));
         assertThat(lessor.attachedKeys(1)).isEmpty();
-        lessor.attach(1, key("a"));
-        lessor.attach(1, key("b"));
-        lessor.detach(1, key("a"));
-        lessor.detach(1, key("b"));
+        lessor.attach(1, LeasedKey.of(key("a")));
+        lessor.attach(1, LeasedKey.of(key("b")));
+        lessor.detach(1, LeasedKey.of(key("a")));
+        lessor.detach(1, LeasedKey.of(key("b")));
         assertThat(lessor.attachedKeys(1)).isEmpty();
-        lessor.attach(1, key("c"));
+        lessor.attach(1, LeasedKey.of(key("c")));
         assertThat(lessor.revoke(1)).containsExactly(key("c"));
     }
 
@@ -433,7 +434,7 @@ class LessorTest {
         lessor.checkpoint(2, 100, at(0));
         lessor.grant(3, 600, at(0));
         lessor.revoke(3);
-        lessor.attach(1, key("stale"));
+        lessor.attach(1, LeasedKey.of(key("stale")));
 
         // A longer election timeout raises the TTL of short leases.
         Lessor restarted = new Lessor(tables, LessorOptions.forElection(1000, 100), sink, at(50));
@@ -441,7 +442,7 @@ class LessorTest {
         assertThat(restarted.leases()).containsExactly(1, 2);
         restarted.attachedAll();
         assertThat(restarted.attachedKeys(1)).isEmpty();
-        restarted.attach(1, key("a"));
+        restarted.attach(1, LeasedKey.of(key("a")));
         restarted.promote(at(50), 0);
         assertThat(restarted.timeToLive(1, at(50))).isEqualTo(new TimeToLive(150, 150));
         assertThat(restarted.timeToLive(2, at(50))).isEqualTo(new TimeToLive(100, 600));
@@ -456,7 +457,7 @@ class LessorTest {
     @Test
     void shouldDropLeasesThatAReceivedTableLacks() throws LeaseException {
         lessor.grant(1, 60, at(0));
-        lessor.attach(1, key("a"));
+        lessor.attach(1, LeasedKey.of(key("a")));
         tables.delete(Table.LEASE, LeaseFormat.key(1));
         lessor.restore();
         assertThat(lessor.exists(1)).isFalse();
@@ -473,14 +474,12 @@ class LessorTest {
         lessor.grant(1, 60, at(0));
         assertThat(lessor.heapBytes()).isEqualTo(128);
         for (String key : List.of("a", "a", "bb", "ccc", "ccc")) {
-            lessor.attach(1, key(key));
+            lessor.attach(1, LeasedKey.of(key(key)));
         }
         assertThat(lessor.heapBytes()).isEqualTo(128 + 97 + 98 + 99);
-        assertThat(lessor.wouldAttach(1, key("a"))).isFalse();
         assertThat(lessor.wouldAttach(2, key("a"))).isFalse();
-        lessor.detach(1, key("a"));
-        lessor.detach(1, key("a"));
-        assertThat(lessor.wouldAttach(1, key("a"))).isTrue();
+        lessor.detach(1, LeasedKey.of(key("a")));
+        lessor.detach(1, LeasedKey.of(key("a")));
         assertThat(lessor.heapBytes()).isEqualTo(128 + 98 + 99);
         lessor.revoke(1);
         assertThat(lessor.heapBytes()).isZero();

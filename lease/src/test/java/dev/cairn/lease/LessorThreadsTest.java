@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.testing.Seed;
 import java.util.ArrayList;
@@ -93,8 +94,8 @@ class LessorThreadsTest {
                     } else {
                         // The TTL is so long that the lease never expires, so the sink never sees its id.
                         lessor.grant(id, Lessor.MAX_TTL_SECONDS, clock.get());
-                        lessor.attach(id, ByteString.copyFromUtf8("key " + round++));
-                        lessor.attach(id, ByteString.copyFromUtf8("key " + round++));
+                        lessor.attach(id, LeasedKey.of(ByteString.copyFromUtf8("key " + round++)));
+                        lessor.attach(id, LeasedKey.of(ByteString.copyFromUtf8("key " + round++)));
                     }
                 }
                 return null;

@@ -1,6 +1,5 @@
 package dev.cairn.mvcc;
 
-import com.google.protobuf.ByteString;
 import java.util.function.LongPredicate;
 
 /**
@@ -27,13 +26,24 @@ public interface LeaseAttachments {
     default void attachedAll() {}
 
     /** Attaches the key to the lease. Attaching twice is harmless. */
-    void attach(long lease, ByteString key);
+    void attach(long lease, LeasedKey key);
 
     /**
      * Detaches the key from the lease. Harmless if it is not attached, as the scan of the stored keys may not have
      * reached it yet.
      */
-    void detach(long lease, ByteString key);
+    void detach(long lease, LeasedKey key);
+
+    /** Called instead of the two methods above when a put keeps the lease of a key. */
+    default void update(long lease, LeasedKey previous, LeasedKey newest) {
+        attach(lease, newest);
+    }
+
+    /** Called before the first key is attached. */
+    default void setLookup(LeasedKeyLookup lookup) {}
+
+    /** Called before the store is replaced. The revisions of attached keys must no longer be looked up. */
+    default void invalidateKeys() {}
 
     /** An implementation that does not record which keys are attached. */
     static LeaseAttachments forgetful(LongPredicate exists) {
@@ -44,10 +54,10 @@ public interface LeaseAttachments {
             }
 
             @Override
-            public void attach(long lease, ByteString key) {}
+            public void attach(long lease, LeasedKey key) {}
 
             @Override
-            public void detach(long lease, ByteString key) {}
+            public void detach(long lease, LeasedKey key) {}
         };
     }
 }

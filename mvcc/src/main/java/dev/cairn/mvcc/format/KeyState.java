@@ -1,5 +1,7 @@
 package dev.cairn.mvcc.format;
 
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.Revision;
 import java.nio.ByteBuffer;
 
@@ -71,6 +73,11 @@ public record KeyState(
     /** The state of a deleted key. */
     public static KeyState tombstone(Revision id, Revision revision, int step) {
         return new KeyState(id, revision, step, true, 0, 0, 0, 0);
+    }
+
+    /** This version as its lease knows it. */
+    public LeasedKey leased(ByteString key) {
+        return new LeasedKey(key, revision, keyValueBytes);
     }
 
     /**

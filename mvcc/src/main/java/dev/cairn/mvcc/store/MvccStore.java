@@ -54,6 +54,7 @@ import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.HistoryReader;
+import dev.cairn.mvcc.view.LeasedKeyReader;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import dev.cairn.mvcc.view.StoreState;
@@ -190,6 +191,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     void setLeases(LeaseAttachments attachments, LeaseKeyScan.Steps steps) {
         leases = attachments;
+        attachments.setLookup(new LeasedKeyReader(state, flusher::countEntryStep));
         leaseScan = LeaseKeyScan.begin(state, attachments, steps);
         leaseScan.step();
     }
@@ -806,6 +808,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
             throw new IllegalArgumentException(
                     "new store has applied index " + index + ", expected more than " + appliedIndex);
         }
+        leases.invalidateKeys();
         Backend before = flusher.replace(newer.take(state.failure()), newer.recovered(), pins);
         appliedIndex = index;
         leaseScan = LeaseKeyScan.none(state);

@@ -161,14 +161,14 @@ public final class LeaseKeyScan {
         long lease = KeyState.leaseAt(stored.value());
         // Copy the key only if it will be attached.
         if (lease != 0 && leases.wasRestored(lease)) {
-            leases.attach(lease, stored.key());
+            leases.attach(lease, KeyState.decode(stored.value()).leased(stored.key()));
         }
     }
 
     private void attach(Version changed) {
         long lease = changed.state().lease();
         if (lease != 0 && leases.wasRestored(lease)) {
-            leases.attach(lease, changed.key());
+            leases.attach(lease, changed.state().leased(changed.key()));
         }
     }
 

@@ -118,12 +118,7 @@ public final class WriteScope implements AutoCloseable {
             keys++;
             scan.keyCreated(key);
         }
-        if (oldLease != lease && oldLease != 0) {
-            leases.detach(oldLease, key);
-        }
-        if (lease != 0) {
-            leases.attach(lease, key);
-        }
+        updateLeases(key, old, created);
         PutResponse.Builder response = PutResponse.newBuilder().setHeader(header(revision()));
         if (previous == null) {
             return response.build();
@@ -216,10 +211,22 @@ public final class WriteScope implements AutoCloseable {
         add(key, deleted, predecessor, KeyValues.tombstone(key));
         keys--;
         scan.keyDeleted(key);
-        if (old.lease() != 0) {
-            leases.detach(old.lease(), key);
-        }
+        updateLeases(key, old, deleted);
         return true;
+    }
+
+    /** The newest version must be in the overlay already, because other threads may look its revision up at once. */
+    private void updateLeases(ByteString key, @Nullable KeyState old, KeyState newest) {
+        if (old != null && old.lease() != 0) {
+            if (old.lease() == newest.lease()) {
+                leases.update(old.lease(), old.leased(key), newest.leased(key));
+                return;
+            }
+            leases.detach(old.lease(), old.leased(key));
+        }
+        if (newest.lease() != 0) {
+            leases.attach(newest.lease(), newest.leased(key));
+        }
     }
 
     private Revision nextRevision() {

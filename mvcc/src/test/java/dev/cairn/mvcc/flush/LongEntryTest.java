@@ -8,6 +8,7 @@ import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.EventListener;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeaseAttachments;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.range.RangeResult;
@@ -204,10 +205,10 @@ class LongEntryTest {
             }
 
             @Override
-            public void attach(long lease, ByteString key) {}
+            public void attach(long lease, LeasedKey leased) {}
 
             @Override
-            public void detach(long lease, ByteString key) {
+            public void detach(long lease, LeasedKey leased) {
                 if (count.applyAsLong(1) == detached) {
                     throw new IllegalStateException("the process ends here");
                 }

@@ -10,6 +10,7 @@ import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeaseAttachments;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.Backend;
@@ -640,13 +641,13 @@ class MvccStoreModelTest {
         }
 
         @Override
-        public void attach(long lease, ByteString key) {
-            of(lease).put(key, true);
+        public void attach(long lease, LeasedKey leased) {
+            of(lease).put(leased.key(), true);
         }
 
         @Override
-        public void detach(long lease, ByteString key) {
-            assertThat(of(lease).remove(key)).isTrue();
+        public void detach(long lease, LeasedKey leased) {
+            assertThat(of(lease).remove(leased.key())).isTrue();
         }
     }
 }

@@ -8,6 +8,7 @@ import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeaseAttachments;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -382,18 +383,18 @@ class LeaseKeyScanTest {
         }
 
         @Override
-        public void attach(long lease, ByteString key) {
+        public void attach(long lease, LeasedKey leased) {
             Set<ByteString> keys = attached.get(lease);
             if (keys != null) {
-                keys.add(key);
+                keys.add(leased.key());
             }
         }
 
         @Override
-        public void detach(long lease, ByteString key) {
+        public void detach(long lease, LeasedKey leased) {
             Set<ByteString> keys = attached.get(lease);
             if (keys != null) {
-                keys.remove(key);
+                keys.remove(leased.key());
             }
         }
 

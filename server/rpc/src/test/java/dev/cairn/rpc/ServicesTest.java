@@ -33,6 +33,7 @@ import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.version.Downgrades;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -180,7 +181,7 @@ class ServicesTest {
         users.enable();
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
         lessor.grant(LEASE, 60, System.nanoTime());
-        lessor.attach(LEASE, ByteString.copyFromUtf8("secret"));
+        lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("secret")));
         lessor.attachedAll();
         lessor.promote(System.nanoTime(), 0);
         Metadata alice = new Metadata();
@@ -240,7 +241,7 @@ class ServicesTest {
                 CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys);
         assertThat(asked.responses()).isEmpty();
 
-        lessor.attach(LEASE, ByteString.copyFromUtf8("a"));
+        lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("a")));
         lessor.attachedAll();
         assertThat(asked.responses())
                 .singleElement()

@@ -8,6 +8,7 @@ import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
+import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -62,7 +63,7 @@ class LeaseForwardingTest {
         assertThat(timeToLive(false).status()).isEqualTo(200);
         assertThat(timeToLive(true).status()).isEqualTo(REQUEST_TIMEOUT);
 
-        lessor.attach(LEASE, KEY);
+        lessor.attach(LEASE, LeasedKey.of(KEY));
         lessor.attachedAll();
         HttpResponse response = timeToLive(true);
         assertThat(response.status()).isEqualTo(200);

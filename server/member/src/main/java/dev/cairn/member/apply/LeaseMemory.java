@@ -29,10 +29,13 @@ public final class LeaseMemory {
 
     /** Whether the request may be proposed. At the limit, that is one that adds no lease and no key to a lease. */
     boolean hasRoomFor(InternalRaftRequestOrBuilder request) {
+        if (lessor.heapBytes() < bytesMax) {
+            return true;
+        }
         boolean adds = request.hasLeaseGrant()
                 || (request.hasPut() && attaches(request.getPut()))
                 || (request.hasTxn() && attaches(request.getTxn()));
-        return !adds || lessor.heapBytes() < bytesMax;
+        return !adds;
     }
 
     private boolean attaches(PutRequest put) {

@@ -1,0 +1,92 @@
+package dev.cairn.lease;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.LeasedKey;
+import dev.cairn.mvcc.Revision;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys of a lease that has several. Each is held either as it is, or by the revision of its newest version, where
+ * the store has it. Thread-safe; nothing else is called under its lock.
+ */
+final class LeaseKeySet {
+    /** This many keys are held as they are, so that the permission check of a session's renewal reads no record. */
+    private static final int DIRECT_KEYS = 8;
+
+    /** A key with a longer record is also held as it is, because a read verifies the checksum of the whole record. */
+    private static final int KEY_VALUE_BYTES_MAX = 4096;
+
+    private final Object lock = new Object();
+    private final Set<ByteString> direct = new HashSet<>(4);
+
+    /** Null while it would be empty. */
+    private @Nullable RevisionSet revisions;
+
+    /** The content at one moment, in no particular order. */
+    record Snapshot(List<ByteString> keys, List<Revision> revisions) {
+        static final Snapshot EMPTY = new Snapshot(List.of(), List.of());
+    }
+
+    LeaseKeySet(ByteString first) {
+        direct.add(first);
+    }
+
+    /** Returns false if the set had this version already. */
+    boolean add(LeasedKey added) {
+        synchronized (lock) {
+            if (direct.contains(added.key()) || (revisions != null && revisions.contains(added.revision()))) {
+                return false;
+            }
+            int bytes = added.keyValueBytes();
+            if (direct.size() < DIRECT_KEYS || bytes == 0 || bytes > KEY_VALUE_BYTES_MAX) {
+                return direct.add(added.key());
+            }
+            if (revisions == null) {
+                revisions = new RevisionSet();
+            }
+            revisions.add(added.revision());
+            return true;
+        }
+    }
+
+    /** Replaces a version in one step, so that no snapshot misses the key. Returns whether the key is new here. */
+    boolean replace(LeasedKey previous, LeasedKey newest) {
+        synchronized (lock) {
+            boolean known = removeRevision(previous.revision());
+            return add(newest) && !known;
+        }
+    }
+
+    /** Returns false if the set did not have the key. */
+    boolean remove(LeasedKey removed) {
+        synchronized (lock) {
+            return removeRevision(removed.revision()) || direct.remove(removed.key());
+        }
+    }
+
+    private boolean removeRevision(Revision revision) {
+        if (revisions == null || !revisions.remove(revision)) {
+            return false;
+        }
+        if (revisions.isEmpty()) {
+            revisions = null;
+        }
+        return true;
+    }
+
+    boolean isEmpty() {
+        synchronized (lock) {
+            return direct.isEmpty() && revisions == null;
+        }
+    }
+
+    Snapshot snapshot() {
+        synchronized (lock) {
+            return new Snapshot(new ArrayList<>(direct), revisions == null ? List.of() : revisions.toList());
+        }
+    }
+}

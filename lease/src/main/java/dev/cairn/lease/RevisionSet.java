@@ -1,0 +1,62 @@
+package dev.cairn.lease;
+
+import dev.cairn.mvcc.Revision;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A set of revisions as a sparse bitmap. A block has the revisions with one sub revision among
+ * {@value #BLOCK_REVISIONS} consecutive main revisions, and takes at most 136 bytes. Not thread-safe.
+ */
+final class RevisionSet {
+    private static final int BLOCK_REVISIONS = 256;
+
+    /** By the first revision that a block can hold. No block is empty. */
+    private final Map<Revision, BitSet> blocks = new TreeMap<>();
+
+    boolean contains(Revision revision) {
+        BitSet block = blocks.get(blockOf(revision));
+        return block != null && block.get(bitOf(revision));
+    }
+
+    void add(Revision revision) {
+        blocks.computeIfAbsent(blockOf(revision), first -> new BitSet(BLOCK_REVISIONS))
+                .set(bitOf(revision));
+    }
+
+    /** Returns false if the revision was not in the set. */
+    boolean remove(Revision revision) {
+        BitSet block = blocks.get(blockOf(revision));
+        if (block == null || !block.get(bitOf(revision))) {
+            return false;
+        }
+        block.clear(bitOf(revision));
+        if (block.isEmpty()) {
+            blocks.remove(blockOf(revision));
+        }
+        return true;
+    }
+
+    boolean isEmpty() {
+        return blocks.isEmpty();
+    }
+
+    /** All revisions, block by block, which is close to their order in the store. */
+    List<Revision> toList() {
+        List<Revision> all = new ArrayList<>();
+        blocks.forEach((first, block) ->
+                block.stream().forEach(bit -> all.add(new Revision(first.main() + bit, first.sub()))));
+        return all;
+    }
+
+    private static Revision blockOf(Revision revision) {
+        return new Revision(revision.main() - bitOf(revision), revision.sub());
+    }
+
+    private static int bitOf(Revision revision) {
+        return Math.floorMod(revision.main(), BLOCK_REVISIONS);
+    }
+}
