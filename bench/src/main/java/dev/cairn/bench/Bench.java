@@ -64,7 +64,7 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--share",
             defaultValue = "1",
-            description = "Divides the measured seconds and the numbers of keys, leases and versions by this number,"
+            description = "Divides the measured seconds and the numbers of keys and leases by this number,"
                     + " and the rate of Kubernetes' load (default: ${DEFAULT-VALUE}).")
     private int share;
 
@@ -97,8 +97,8 @@ public final class Bench implements Callable<Integer> {
 
     @Option(
             names = "--group",
-            description = "Runs only the workloads of this group; may be repeated. One of: hot, ranges, watch, leases,"
-                    + " cluster, tls, disk, kubernetes, housekeeping, restart, memory")
+            description = "Runs only the workloads of this group; may be repeated. One of: hot, watch, leases,"
+                    + " cluster, disk, kubernetes, restart")
     private List<String> groups = List.of();
 
     @Option(names = "--list", description = "Lists the workloads with their targets, and exits.")
@@ -285,7 +285,7 @@ public final class Bench implements Callable<Integer> {
                         : String.format(Locale.ROOT, "after %.3g s of warm-up", plan.warmUpSeconds()),
                 plan.closed(),
                 plan.open(),
-                share == 1 ? "" : "; 1/" + share + " of keys, leases, versions and Kubernetes' load");
+                share == 1 ? "" : "; 1/" + share + " of keys, leases and Kubernetes' load");
     }
 
     /** Runs at exit and on interruption, when servers may still be running and writing. */

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Ratios are computed per pair, since the state of the machine affects both runs of a pair. */
 class ReportTest {
-    private static final Workload PUT = Workloads.named("put, 1 client").orElseThrow();
+    private static final Workload PUT = Workloads.named("put, 1000 clients").orElseThrow();
     private static final Workload RESTART =
-            Workloads.named("restart with 1 million keys").orElseThrow();
+            Workloads.named("start, empty").orElseThrow();
     private static final Workload KUBERNETES = Workloads.named("Kubernetes").orElseThrow();
     private static final Figure OVER = new Figure("over 50 ms", "", false);
 
@@ -64,11 +64,11 @@ class ReportTest {
     void shouldTellMediansAndTheSpreadOfTheRatios() {
         assertThat(table(results()))
                 .startsWith("a machine\n")
-                .contains("| **put, 1 client** | throughput, 1/s | 220 | 100 | 2.00 (1.50–2.20) | ratio ≥ 1.5 | met |")
-                .contains("|  | CPU for 100k, s | 3 | 3 | 1.00 (1.00–1.00) | ratio ≤ 0.5 | **missed** |")
-                .contains("|  | p50, ms | 0.60 | 1 | 0.60 (0.50–0.70) | ratio ≤ 0.75 | met |")
+                .contains("| **put, 1000 clients** | throughput, 1/s | 220 | 100 | 2.00 (1.50–2.20) | ratio ≥ 2 | met |")
+                .contains("|  | CPU for 100k, s | 3 | 3 | 1.00 (1.00–1.00) | ratio ≤ 0.25 | **missed** |")
+                .contains("|  | p50, ms | 0.60 | 1 | 0.60 (0.50–0.70) |  |  |")
                 .contains("|  | over 50 ms | 0 | 0 | – |  |  |")
-                .contains("|  | p99, ms | – | – | – | ratio ≤ 0.9 | not measured |")
+                .contains("|  | p99, ms | – | – | – | ratio ≤ 0.7 | not measured |")
                 // NaN means that the figure was not measured.
                 .doesNotContain("steady")
                 // This workload has no results.
@@ -80,7 +80,7 @@ class ReportTest {
         Results results = new Results("alone");
         results.put(PUT.name(), new Results.Measurement().add(sample(200, 0.5), new Sample()));
 
-        assertThat(table(results)).contains("| throughput, 1/s | 200 | – | – | ratio ≥ 1.5 | not measured |");
+        assertThat(table(results)).contains("| throughput, 1/s | 200 | – | – | ratio ≥ 2 | not measured |");
     }
 
     @Test
@@ -125,9 +125,9 @@ class ReportTest {
     void shouldDrawEachWorkOnce(@TempDir Path directory) throws IOException {
         new Report(directory).write(Workloads.all(), results());
         assertThat(Files.readString(directory.resolve("ratios.svg")))
-                .contains(">put, 1 client</text>", ">2.00</text>", ">1.00</text>")
+                .contains(">put, 1000 clients</text>", ">2.00</text>", ">1.00</text>")
                 .doesNotContain(RESTART.name());
         assertThat(Files.readString(directory.resolve("latency.svg")))
-                .contains(">put, 1 client</text>", ">0.60</text>");
+                .contains(">put, 1000 clients</text>", ">0.60</text>");
     }
 }

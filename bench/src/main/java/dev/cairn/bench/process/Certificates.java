@@ -2,10 +2,8 @@ package dev.cairn.bench.process;
 
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,49 +15,36 @@ import org.jspecify.annotations.Nullable;
  */
 record Certificates(Setting setting, Path fixtures) {
     List<String> serverFlags() {
-        List<String> flags = new ArrayList<>();
-        if (isUsed()) {
-            flags.addAll(List.of("--cert-file=" + certificate(), "--key-file=" + key()));
-        }
-        if (setting.isKubernetes()) {
-            flags.addAll(List.of(
-                    "--trusted-ca-file=" + authority(),
+        if (!setting.isKubernetes()) {
+ return List.of();
+}
+return List.of("--cert-file=" + certificate(), "--key-file=" + key(),
+                    "--trusted-ca-file=" + ca(),
                     "--client-cert-auth",
                     "--peer-cert-file=" + certificate(),
                     "--peer-key-file=" + key(),
-                    "--peer-trusted-ca-file=" + authority(),
-                    "--peer-client-cert-auth"));
-        }
-        return flags;
+                    "--peer-trusted-ca-file=" + ca(),
+                    "--peer-client-cert-auth");
     }
 
     /** For etcd's tools and for kubeload. */
     List<String> clientFlags() {
         if (setting.isKubernetes()) {
-            return List.of("--cacert=" + authority(), "--cert=" + certificate(), "--key=" + key());
+            return List.of("--cacert=" + ca(), "--cert=" + certificate(), "--key=" + key());
         }
-        return isUsed() ? List.of("--cacert=" + authority()) : List.of();
+        return List.of();
     }
 
     /** Returns null without TLS. */
     @Nullable
     SslContext clientContext() throws IOException {
-        if (!isUsed()) {
+        if (!setting.isKubernetes()) {
             return null;
         }
-        SslContextBuilder builder =
-                GrpcSslContexts.forClient().trustManager(authority().toFile());
-        if (setting.isKubernetes()) {
-            builder.keyManager(certificate().toFile(), key().toFile());
-        }
-        return builder.build();
-    }
+return GrpcSslContexts.forClient().trustManager(ca().toFile()).keyManager(certificate().toFile(), key().toFile()).build();
+}
 
-    private boolean isUsed() {
-        return setting.clientScheme().equals("https");
-    }
-
-    private Path authority() {
+    private Path ca() {
         return fixtures.resolve("ca.crt");
     }
 

@@ -37,7 +37,6 @@ public final class Members implements Channels, AutoCloseable {
     private final @Nullable SslContext tls;
     private String initialCluster = "";
     private double startMillis;
-    private @Nullable DiskLimit limit;
 
     private Members(Setting setting, Path fixtures, Path directory) throws IOException {
         this.setting = setting;
@@ -87,10 +86,6 @@ public final class Members implements Channels, AutoCloseable {
         }
         for (Server server : all) {
             startMillis = Math.max(startMillis, server.awaitReady());
-        }
-        if (setting == Setting.LIMITED_DISK) {
-            limit = DiskLimit.of(directory);
-            limit.add(first().usage().pid());
         }
         if (all.size() > 1) {
             awaitAgreement();
@@ -279,8 +274,5 @@ public final class Members implements Channels, AutoCloseable {
             server.discard();
         }
         Directories.remove(directory);
-        if (limit != null) {
-            limit.close();
-        }
     }
 }

@@ -14,7 +14,7 @@ record Ports(String client, String peerUrl) {
     static List<Ports> free(Setting setting) {
         List<Ports> found = new ArrayList<>();
         for (int i = 0; i < setting.members(); i++) {
-            found.add(new Ports("127.0.0.1:" + next(), setting.peerScheme() + "://127.0.0.1:" + next()));
+            found.add(new Ports("127.0.0.1:" + next(), setting.scheme() + "://127.0.0.1:" + next()));
         }
         return found;
     }

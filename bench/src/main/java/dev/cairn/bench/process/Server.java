@@ -40,12 +40,11 @@ public final class Server implements AutoCloseable {
      * @param further options in addition to addresses, name and data directory
      */
     Server(Setting setting, Path binary, Path data, String name, Ports ports, String cluster, List<String> further) {
-        String scheme = setting.clientScheme();
+        String scheme = setting.scheme();
         target = ports.client();
         this.data = data;
         errors = data.resolveSibling(name + ".log");
-        List<String> command = new ArrayList<>(setting.prefix());
-        command.addAll(List.of(
+        List<String> command = new ArrayList<>(List.of(
                 binary.toString(),
                 "--name=" + name,
                 "--data-dir=" + data,

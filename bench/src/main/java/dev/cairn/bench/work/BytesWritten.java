@@ -13,7 +13,7 @@ import java.util.List;
  * The bytes that reach the disk for a put of 256 bytes to a store that has all keys already. The last load includes the
  * stop of the server, and so all writes that the server has put off.
  */
-record BytesWritten(Heading heading, int keys) implements Scenario {
+record BytesWritten(Heading heading, int keys) implements Workload {
     private static final List<Load> LOADS =
             List.of(new Load(1000, true), new Load(1, true), new Load(1, false), new Load(1000, false));
 

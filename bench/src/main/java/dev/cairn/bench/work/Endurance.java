@@ -8,7 +8,7 @@ import java.io.IOException;
  * The steady load of {@link KubernetesLoad} for an hour on the same connections, with the memory and the pauses of each
  * five minutes. As in Kubernetes, events live for an hour, so the store gains a key with every tenth update.
  */
-record Endurance(Heading heading, KubernetesCluster size) implements Scenario {
+record Endurance(Heading heading, KubernetesCluster size) implements Workload {
     /** The peak of the last part to that of the second; the first contains the JVM's compilations. */
     private static final Figure GROWTH = Figure.of("own memory at the end to that of minutes 5–10", "");
 

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * @param times the number of losses in one run
  */
-record FailOver(Heading heading, Loss loss, int times) implements Scenario {
+record FailOver(Heading heading, Loss loss, int times) implements Workload {
     /** How the leader is lost. */
     enum Loss {
         /** The process is killed, and the kernel closes its connections. */

@@ -5,16 +5,12 @@ import java.util.Locale;
 /** The groups of related workloads. */
 public enum Group {
     HOT,
-    RANGES,
     WATCH,
     LEASES,
     CLUSTER,
-    TLS,
     DISK,
     KUBERNETES,
-    HOUSEKEEPING,
-    RESTART,
-    MEMORY;
+    RESTART;
 
     /** The name on the command line. */
     public String label() {

@@ -12,8 +12,9 @@ import java.io.IOException;
  * There are 13 updates of leases to each update of a pod, and the usual watches. There are no lists and no compactions:
  * one list of that many pods takes longer than the search. All pairs use the same store.
  */
-record HighestRate(Heading heading, KubernetesCluster size) implements Scenario {
+record HighestRate(Heading heading, KubernetesCluster size) implements Workload {
     static final Figure RATE = new Figure("highest rate with p99 below 100 ms", "1/s", true);
+    private static final Figure FIRST_READ = Figure.of("exec to first linearizable read", "ms");
 
     private static final int STEPS = 5;
     private static final double STEP_SECONDS = 5;
@@ -63,7 +64,7 @@ record HighestRate(Heading heading, KubernetesCluster size) implements Scenario 
                     .add(Figures.OWN, search.ownMebibytes())
                     .add(Phase.LONGEST_PAUSE, search.longestPauseMillis())
                     .add(Phase.FULL_COLLECTIONS, search.fullCollections())
-                    .add(Restart.READ, start);
+                    .add(FIRST_READ, start);
         } finally {
             server.stop();
         }

@@ -13,7 +13,7 @@ import java.util.List;
  * The load of Kubernetes' API servers on three members, in phases that follow each other without a pause. The targets
  * hold for exactly these phases: a change of their order, rates or durations makes figures incomparable.
  */
-record KubernetesLoad(Heading heading, KubernetesCluster size) implements Scenario {
+record KubernetesLoad(Heading heading, KubernetesCluster size) implements Workload {
     private static final String FIRST = "first 20 s";
     private static final String NEXT = "next 80 s";
     private static final String STEADY = "steady";

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param leases the number of leases to grant, if one minute suffices
  * @param ttlSeconds of each lease
  */
-record Leases(Heading heading, int leases, int ttlSeconds) implements Scenario {
+record Leases(Heading heading, int leases, int ttlSeconds) implements Workload {
     static final Figure GRANTS = new Figure(Figures.THROUGHPUT.name(), "grants/s", true);
     static final Figure LAG = Figure.of("revocation lag, p99", "s");
     private static final Figure GRANTED = Figure.of("leases granted", "");

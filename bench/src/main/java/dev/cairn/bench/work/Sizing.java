@@ -10,7 +10,7 @@ import java.io.IOException;
  * What one member needs for a Kubernetes cluster of some size. The load runs for five minutes, which is the interval of
  * Kubernetes' compactions, and so has none. All pods are listed once a minute.
  */
-record Sizing(Heading heading, Setting setting, KubernetesCluster size) implements Scenario {
+record Sizing(Heading heading, Setting setting, KubernetesCluster size) implements Workload {
     private static final Figure CORES = Figure.of("CPU of the busiest member", "millicores");
     private static final Figure FILLED = Figure.of("database after filling", "MB");
     private static final Figure WITH_HISTORY = Figure.of("database five minutes later", "MB");

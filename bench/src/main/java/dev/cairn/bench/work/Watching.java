@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param putsPerSecond the steady rate
  * @param burst the number of puts in a burst
  */
-record Watching(Heading heading, int watchers, int slow, double putsPerSecond, int burst) implements Scenario {
+record Watching(Heading heading, int watchers, int slow, double putsPerSecond, int burst) implements Workload {
     static final Figure EVENTS = new Figure(Figures.THROUGHPUT.name(), "events/s", true);
     static final Figure CPU = Figures.CPU;
     static final Figure EVENT_P99 = Figure.of("event p99", "ms");

@@ -5,11 +5,13 @@ import java.io.IOException;
 import java.util.List;
 
 /** A workload that both servers have to run. Immutable. */
-public sealed interface Workload permits ClientWorkload, Scenario {
+public interface Workload {
     Heading heading();
 
     /** The environment in which the servers run. */
-    Setting setting();
+    default Setting setting() {
+        return Setting.PLAIN;
+    }
 
     /** The approximate duration of one run with one server. */
     double seconds(Plan plan);

@@ -1,8 +1,7 @@
 /**
  * The workloads that both servers run. {@link dev.cairn.bench.work.Workloads} lists them. A
- * {@link dev.cairn.bench.work.Workload} is either a {@link dev.cairn.bench.work.ClientWorkload}, which only runs many
- * clients, or a {@link dev.cairn.bench.work.Scenario}, which has specific steps. Both yield a
- * {@link dev.cairn.bench.work.Sample} of named figures; the evaluation is in the parent package.
+ * {@link dev.cairn.bench.work.Workload} yields a {@link dev.cairn.bench.work.Sample} of named figures; the evaluation
+ * is in the parent package.
  *
  * <p>{@link dev.cairn.bench.work.KubernetesLoad} is the headline workload. Its requests come from the Go program in
  * {@code bench/kubeload}.

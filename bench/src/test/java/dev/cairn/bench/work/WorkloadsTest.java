@@ -29,7 +29,7 @@ class WorkloadsTest {
 
     @Test
     void shouldKeepWhatTakesLongForThoseWhoNameIt() {
-        Workload large = Workloads.named("restart with 8 million keys").orElseThrow();
+        Workload large = Workloads.named("Kubernetes, an hour").orElseThrow();
         assertThat(Workloads.all()).contains(large);
         assertThat(Workloads.grouped()).doesNotContain(large);
     }
