@@ -4,8 +4,7 @@
  *
  * <p>{@link dev.cairn.bench.Bench} is the main command. It runs each {@link dev.cairn.bench.work.Workload} with both
  * servers, stores the measurements as {@link dev.cairn.bench.Results}, and generates a {@link dev.cairn.bench.Table}
- * and {@link dev.cairn.bench.Plot}s from them. {@link dev.cairn.bench.RoundTrip} is a separate command. No other module
- * depends on this one.
+ * and {@link dev.cairn.bench.Plot}s from them. No other module depends on this one.
  */
 @NullMarked
 package dev.cairn.bench;

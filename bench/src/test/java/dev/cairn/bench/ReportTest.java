@@ -18,8 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Ratios are computed per pair, since the state of the machine affects both runs of a pair. */
 class ReportTest {
     private static final Workload PUT = Workloads.named("put, 1000 clients").orElseThrow();
-    private static final Workload RESTART =
-            Workloads.named("start, empty").orElseThrow();
+    private static final Workload RESTART = Workloads.named("start, empty").orElseThrow();
     private static final Workload KUBERNETES = Workloads.named("Kubernetes").orElseThrow();
     private static final Figure OVER = new Figure("over 50 ms", "", false);
 
@@ -64,7 +63,8 @@ class ReportTest {
     void shouldTellMediansAndTheSpreadOfTheRatios() {
         assertThat(table(results()))
                 .startsWith("a machine\n")
-                .contains("| **put, 1000 clients** | throughput, 1/s | 220 | 100 | 2.00 (1.50–2.20) | ratio ≥ 2 | met |")
+                .contains(
+                        "| **put, 1000 clients** | throughput, 1/s | 220 | 100 | 2.00 (1.50–2.20) | ratio ≥ 2 | met |")
                 .contains("|  | CPU for 100k, s | 3 | 3 | 1.00 (1.00–1.00) | ratio ≤ 0.25 | **missed** |")
                 .contains("|  | p50, ms | 0.60 | 1 | 0.60 (0.50–0.70) |  |  |")
                 .contains("|  | over 50 ms | 0 | 0 | – |  |  |")

@@ -22,21 +22,10 @@ public record ClosedLoop(double perSecond, double p50Millis, double p99Millis) {
     private static final Pattern QUANTILE = Pattern.compile("\\n\\s*([0-9.]+)% in ([0-9.]+) secs");
 
     /**
-     * Starts the tool; the caller must end the process. Its output is discarded.
+     * Runs the tool to completion.
      *
      * @param reach the arguments for connecting to the servers
      * @param load the arguments for the load, the clients and the number of requests
-     */
-    public static Process start(Path benchmark, List<String> reach, List<String> load) throws IOException {
-        return new ProcessBuilder(command(benchmark, reach, load))
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
-    }
-
-    /**
-     * Runs the tool to completion; the arguments are those of {@link #start}.
-     *
      * @throws IOException if it fails, with its output
      */
     public static ClosedLoop run(Path benchmark, List<String> reach, List<String> load) throws IOException {

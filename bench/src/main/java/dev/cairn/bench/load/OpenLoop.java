@@ -44,18 +44,6 @@ public final class OpenLoop implements AutoCloseable {
             return nanos.getValueAtPercentile(percentile) / 1e6;
         }
 
-        /** In milliseconds; throws like {@link #withoutFailure}. */
-        public double p99WithoutFailure() throws IOException {
-            withoutFailure();
-            return millis(99);
-        }
-
-        /** The number of requests that took longer. */
-        public long longerThan(double millis) {
-            long from = Math.min(HIGHEST_NANOS, (long) (millis * 1e6));
-            return nanos.getTotalCount() - nanos.getCountBetweenValues(0, from);
-        }
-
         /** @throws IOException if any request failed */
         public Histogram withoutFailure() throws IOException {
             if (failure != null) {
@@ -94,29 +82,6 @@ public final class OpenLoop implements AutoCloseable {
         return run.answers();
     }
 
-    /** Starts a run that lasts until the caller ends it. */
-    public Running start(double perSecond) {
-        Run run = new Run(perSecond, Long.MAX_VALUE);
-        Thread thread = new Thread(run::ask, "open-loop");
-        thread.setDaemon(true);
-        thread.start();
-        return () -> {
-            run.ended = true;
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                throw Waiting.interrupted(e);
-            }
-            return run.answers();
-        };
-    }
-
-    /** A run that the caller must end. */
-    public interface Running {
-        /** Returns when all requests have been answered; throws like {@link OpenLoop#run}. */
-        Answers end() throws IOException;
-    }
-
     @Override
     public void close() {
         channels.forEach(ManagedChannel::shutdownNow);
@@ -135,7 +100,6 @@ public final class OpenLoop implements AutoCloseable {
         private final CountDownLatch answered = new CountDownLatch(1);
         private final AtomicLong failed = new AtomicLong();
         private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-        private volatile boolean ended;
 
         Run(double perSecond, long requests) {
             this.perSecond = perSecond;
@@ -144,7 +108,7 @@ public final class OpenLoop implements AutoCloseable {
 
         void ask() {
             long began = System.nanoTime();
-            for (long i = 0; i < requests && !ended; i++) {
+            for (long i = 0; i < requests; i++) {
                 long due = began + (long) (i / perSecond * 1e9);
                 for (long early = due - System.nanoTime(); early > 0; early = due - System.nanoTime()) {
                     LockSupport.parkNanos(early);

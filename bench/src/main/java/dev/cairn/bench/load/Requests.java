@@ -1,13 +1,9 @@
 package dev.cairn.bench.load;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.bench.load.OpenLoop.Request;
-import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.RequestOp;
-import dev.cairn.proto.etcdserverpb.TxnRequest;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -30,51 +26,21 @@ public final class Requests {
         return (channel, number, answer) -> call(channel, KVGrpc.getPutMethod(), put.apply(number), answer);
     }
 
-    /** A transaction with one put. */
-    public static Request txn() {
-        return (channel, number, answer) -> {
-            TxnRequest txn = TxnRequest.newBuilder()
-                    .addSuccess(RequestOp.newBuilder().setRequestPut(Keys.put(number % Keys.SPACE)))
-                    .build();
-            call(channel, KVGrpc.getTxnMethod(), txn, answer);
-        };
-    }
-
-    public static Request get(boolean serializable) {
-        return get(number -> Keys.key(number * STRIDE % Keys.SPACE), serializable);
-    }
-
-    static Request get(LongFunction<ByteString> key, boolean serializable) {
+    public static Request get() {
         return (channel, number, answer) -> {
             RangeRequest range = RangeRequest.newBuilder()
-                    .setKey(key.apply(number))
-                    .setSerializable(serializable)
+                    .setKey(Keys.key(number * STRIDE % Keys.SPACE))
                     .build();
             call(channel, KVGrpc.getRangeMethod(), range, answer);
         };
     }
 
-    /** A compaction that is answered after the revisions are removed. */
-    public static CompactionRequest physicalCompaction(long revision) {
-        return CompactionRequest.newBuilder()
-                .setRevision(revision)
-                .setPhysical(true)
-                .build();
-    }
-
-    /** Alternates between two requests. */
-    public static Request alternately(Request even, Request odd) {
-        return (channel, number, answer) -> (number % 2 == 0 ? even : odd).send(channel, number, answer);
-    }
-
-    public static Request range(int keys, boolean keysOnly, boolean countOnly) {
+    public static Request range(int keys) {
         return (channel, number, answer) -> {
             long from = number * STRIDE % (Keys.SPACE - keys);
             RangeRequest range = RangeRequest.newBuilder()
                     .setKey(Keys.key(from))
                     .setRangeEnd(Keys.key(from + keys))
-                    .setKeysOnly(keysOnly)
-                    .setCountOnly(countOnly)
                     .build();
             call(channel, KVGrpc.getRangeMethod(), range, answer);
         };

@@ -16,15 +16,17 @@ import org.jspecify.annotations.Nullable;
 record Certificates(Setting setting, Path fixtures) {
     List<String> serverFlags() {
         if (!setting.isKubernetes()) {
- return List.of();
-}
-return List.of("--cert-file=" + certificate(), "--key-file=" + key(),
-                    "--trusted-ca-file=" + ca(),
-                    "--client-cert-auth",
-                    "--peer-cert-file=" + certificate(),
-                    "--peer-key-file=" + key(),
-                    "--peer-trusted-ca-file=" + ca(),
-                    "--peer-client-cert-auth");
+            return List.of();
+        }
+        return List.of(
+                "--cert-file=" + certificate(),
+                "--key-file=" + key(),
+                "--trusted-ca-file=" + ca(),
+                "--client-cert-auth",
+                "--peer-cert-file=" + certificate(),
+                "--peer-key-file=" + key(),
+                "--peer-trusted-ca-file=" + ca(),
+                "--peer-client-cert-auth");
     }
 
     /** For etcd's tools and for kubeload. */
@@ -41,8 +43,11 @@ return List.of("--cert-file=" + certificate(), "--key-file=" + key(),
         if (!setting.isKubernetes()) {
             return null;
         }
-return GrpcSslContexts.forClient().trustManager(ca().toFile()).keyManager(certificate().toFile(), key().toFile()).build();
-}
+        return GrpcSslContexts.forClient()
+                .trustManager(ca().toFile())
+                .keyManager(certificate().toFile(), key().toFile())
+                .build();
+    }
 
     private Path ca() {
         return fixtures.resolve("ca.crt");

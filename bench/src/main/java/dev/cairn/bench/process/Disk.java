@@ -40,11 +40,4 @@ record Disk(Path statistics) {
         String[] counts = Files.readString(statistics).trim().split("\\s+");
         return Long.parseLong(counts[SECTORS_WRITTEN]) * SECTOR_BYTES;
     }
-
-    /** The numbers of the device as {@code major:minor}; for a partition, those of its disk. */
-    String wholeDevice() throws IOException {
-        boolean partition = Files.exists(statistics.resolveSibling("partition"));
-        return Files.readString(statistics.resolveSibling(partition ? "../dev" : "dev"))
-                .trim();
-    }
 }

@@ -70,12 +70,6 @@ public final class Server implements AutoCloseable {
         probe = serves;
     }
 
-    /** A single-member cluster on a data directory that is not deleted; not started yet. */
-    public static Server on(Path binary, Path data) throws IOException {
-        Ports ports = Ports.free(Setting.PLAIN).get(0);
-        return new Server(Setting.PLAIN, binary, data, "default", ports, "default=" + ports.peerUrl(), List.of());
-    }
-
     /** The length of the database file, ours or etcd's. */
     public double storeFileBytes() throws IOException {
         Path ours = data.resolve("member/lmdb/data.mdb");
@@ -107,11 +101,6 @@ public final class Server implements AutoCloseable {
     void launch() throws IOException {
         launchedAtNanos = System.nanoTime();
         process = builder.start();
-    }
-
-    /** The {@link System#nanoTime()} at which the process was last started. */
-    public long launchedAtNanos() {
-        return launchedAtNanos;
     }
 
     double awaitReady() throws IOException {

@@ -24,15 +24,6 @@ public record Usage(long pid) {
         return number("status", "RssAnon:") / KIBIBYTES_PER_MEBIBYTE;
     }
 
-    /** The peak of the resident memory since the start or the last {@link #forgetPeak()}. */
-    public double peakMebibytes() throws IOException {
-        return number("status", "VmHWM:") / KIBIBYTES_PER_MEBIBYTE;
-    }
-
-    public void forgetPeak() throws IOException {
-        Files.writeString(proc("clear_refs"), "5");
-    }
-
     private Path proc(String file) {
         return Path.of("/proc", Long.toString(pid), file);
     }

@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param command arguments of etcd's tool, without clients, connections and number of requests
  * @param steady the requests at a steady rate; null if only the clients are useful
  */
-record ClientWorkload(Heading heading, int keys, List<String> command, @Nullable Steady steady) implements Workload {
+record ClientWorkload(
+        Heading heading,
+        int keys,
+        List<String> command,
+        @Nullable Steady steady) implements Workload {
     private static final int CLIENTS = 1000;
     private static final int CONNECTIONS = 100;
 

@@ -31,11 +31,6 @@ public record Plan(int share, double closedSeconds, double openSeconds, double w
         return openSeconds / share;
     }
 
-    /** The warm-up time of this many servers on one machine: each has to compile its code, and they share the cores. */
-    double warmUpSeconds(int members) {
-        return warmUpSeconds * members;
-    }
-
     /** How long the open loop runs before it is measured; zero without a warm-up. */
     public double clientWarmUp() {
         return cold() ? 0 : Math.min(CLIENT_WARM_UP_SECONDS, open());

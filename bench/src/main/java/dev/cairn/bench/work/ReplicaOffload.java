@@ -99,7 +99,7 @@ public final class ReplicaOffload implements Callable<Integer> {
         }
 
         private Cpu lists(Channels servers) throws IOException {
-            try (OpenLoop lists = new OpenLoop(servers, CONNECTIONS, Requests.range(KEYS_PER_LIST, false, false))) {
+            try (OpenLoop lists = new OpenLoop(servers, CONNECTIONS, Requests.range(KEYS_PER_LIST))) {
                 return measure(() -> lists.run(LISTS_PER_SECOND, seconds).withoutFailure());
             }
         }

@@ -16,14 +16,6 @@ public final class Run implements AutoCloseable {
     /** The minimum duration of a run of etcd's tool, so that all its clients have started. */
     private static final double CHUNK_SECONDS = 1;
 
-    /** The number of clients that send enough requests for a JVM to compile its code within the warm-up time. */
-    private static final int CROWD = 50;
-
-    private static final int CROWD_CONNECTIONS = 10;
-
-    /** The fraction of the warm-up that uses {@link #CROWD} clients if the workload has fewer. */
-    private static final double CROWD_PART = 0.7;
-
     private final Path server;
     private final Path oracle;
     private final Path kubeload;
@@ -94,27 +86,15 @@ public final class Run implements AutoCloseable {
     }
 
     /**
-     * Warms up the servers with this many clients. If they are few, a larger number of clients runs first: a JVM
-     * compiles code based on the calls it has seen, and on a slow machine a single client does not send enough requests
-     * in twenty seconds.
+     * Warms up the servers with this many clients. Each round uses half of the remaining time, since the rate
+     * increases.
      *
      * @param guess the estimated number of requests per second
      * @return the rate at the end; the estimate if there is no warm-up
      */
     double warmUp(Members members, List<String> command, int clients, int connections, double guess)
             throws IOException {
-        double planned = plan.warmUpSeconds(members.all().size());
-        if (clients >= CROWD) {
-            return warmUp(members, command, clients, connections, guess, planned);
-        }
-        warmUp(members, command, CROWD, CROWD_CONNECTIONS, guess, planned * CROWD_PART);
-        return warmUp(members, command, clients, connections, guess, planned * (1 - CROWD_PART));
-    }
-
-    /** Warms up for this many seconds. Each round uses half of the remaining time, since the rate increases. */
-    private double warmUp(
-            Members members, List<String> command, int clients, int connections, double guess, double planned)
-            throws IOException {
+        double planned = plan.warmUpSeconds();
         double rate = guess;
         long end = System.nanoTime() + (long) (planned * 1e9);
         for (double left = planned; left > 0; left = (end - System.nanoTime()) / 1e9) {

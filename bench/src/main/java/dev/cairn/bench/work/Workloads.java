@@ -26,11 +26,25 @@ public final class Workloads {
                     Heading.of("Kubernetes, a million objects", Group.KUBERNETES, Target.ratio(HighestRate.RATE, 2.5)),
                     new KubernetesCluster(130_000, 870_000, 0)),
             new ClientWorkload(
-                    Heading.of("put, 1000 clients", Group.HOT, Target.ratio(Figures.THROUGHPUT, 2), Target.ratio(Figures.CPU, 0.25), Target.ratio(Figures.P99, 0.7)),
-                    0, PUT, new Steady(2_000, Requests.put())),
+                    Heading.of(
+                            "put, 1000 clients",
+                            Group.HOT,
+                            Target.ratio(Figures.THROUGHPUT, 2),
+                            Target.ratio(Figures.CPU, 0.25),
+                            Target.ratio(Figures.P99, 0.7)),
+                    0,
+                    PUT,
+                    new Steady(2_000, Requests.put())),
             new ClientWorkload(
-                    Heading.of("get, linearizable, 1000 clients", Group.HOT, Target.ratio(Figures.THROUGHPUT, 1.8), Target.ratio(Figures.CPU, 0.3).stretchedTo(0.15), Target.ratio(Figures.P99, 0.7)),
-                    Keys.SPACE, List.of("range", Keys.name(4711)), new Steady(4_000, Requests.get(false))),
+                    Heading.of(
+                            "get, linearizable, 1000 clients",
+                            Group.HOT,
+                            Target.ratio(Figures.THROUGHPUT, 1.8),
+                            Target.ratio(Figures.CPU, 0.3).stretchedTo(0.15),
+                            Target.ratio(Figures.P99, 0.7)),
+                    Keys.SPACE,
+                    List.of("range", Keys.name(4711)),
+                    new Steady(4_000, Requests.get())),
             new BytesWritten(Heading.of("bytes written, 100,000 keys", Group.DISK, BytesWritten.targets(1.2)), 100_000),
             new EmptyStart(Heading.of("start, empty", Group.RESTART, Target.ours(Figures.START, 500))),
             new FailOver(
@@ -38,18 +52,37 @@ public final class Workloads {
                     FailOver.Loss.PROCESS,
                     3),
             new FailOver(
-                    Heading.of("three members: the leader's machine is lost", Group.CLUSTER), FailOver.Loss.MACHINE, 3));
+                    Heading.of("three members: the leader's machine is lost", Group.CLUSTER),
+                    FailOver.Loss.MACHINE,
+                    3));
 
     private static final List<Workload> WATCHES_AND_LEASES = List.of(
             new Watching(Heading.of("watch, 1,000 watchers", Group.WATCH, WATCHES), 1_000, 0, 20, 100),
             new Watching(Heading.of("watch, 10,000 watchers", Group.WATCH, WATCHES), 10_000, 0, 2, 20),
-            new Watching(Heading.of("watch, one beside 1,000 that do not read", Group.WATCH, WATCHES), 1, 1_000, 500, 20_000),
+            new Watching(
+                    Heading.of("watch, one beside 1,000 that do not read", Group.WATCH, WATCHES),
+                    1,
+                    1_000,
+                    500,
+                    20_000),
             new ClientWorkload(
-                    Heading.of("lease keep-alive, 1000 clients", Group.LEASES, Target.ratio(Figures.THROUGHPUT, 1.5), Target.ratio(Figures.CPU, 0.35)),
-                    0, List.of("lease-keepalive"), null),
+                    Heading.of(
+                            "lease keep-alive, 1000 clients",
+                            Group.LEASES,
+                            Target.ratio(Figures.THROUGHPUT, 1.5),
+                            Target.ratio(Figures.CPU, 0.35)),
+                    0,
+                    List.of("lease-keepalive"),
+                    null),
             new Leases(
-                    Heading.of("900,000 leases of 20 s", Group.LEASES, Target.ratio(Leases.GRANTS, 1.5), Target.ratio(Figures.CPU, 0.35), Target.ours(Leases.LAG, 1)),
-                    900_000, 20));
+                    Heading.of(
+                            "900,000 leases of 20 s",
+                            Group.LEASES,
+                            Target.ratio(Leases.GRANTS, 1.5),
+                            Target.ratio(Figures.CPU, 0.35),
+                            Target.ours(Leases.LAG, 1)),
+                    900_000,
+                    20));
 
     /** Workloads that take so long that they run only when selected by name. */
     private static final List<Workload> NAMED = List.of(

@@ -63,7 +63,7 @@ class OpenLoopTest {
     }
 
     private OpenLoop gets() throws IOException {
-        return new OpenLoop(Channels.plain("127.0.0.1:" + server.getPort()), 2, Requests.get(false));
+        return new OpenLoop(Channels.plain("127.0.0.1:" + server.getPort()), 2, Requests.get());
     }
 
     @Test
@@ -86,8 +86,8 @@ class OpenLoopTest {
         assertThat(nanos.getTotalCount()).isEqualTo(400);
         long half = STANDSTILL_MILLIS / 2;
         assertThat(answers.millis(100)).isGreaterThanOrEqualTo(STANDSTILL_MILLIS * 0.99);
-        assertThat(answers.longerThan(half)).isBetween(45L, 400L);
-        assertThat(answers.longerThan(60_000)).isZero();
+        assertThat(longerThan(answers, half)).isBetween(45L, 400L);
+        assertThat(longerThan(answers, 60_000)).isZero();
     }
 
     @Test
@@ -109,18 +109,7 @@ class OpenLoopTest {
                 .hasRootCauseInstanceOf(io.grpc.StatusRuntimeException.class);
     }
 
-    @Test
-    void shouldAskUntilItIsEnded() throws Exception {
-        AtomicInteger asked = new AtomicInteger();
-        server.shutdownNow();
-        server = start(number -> asked.incrementAndGet());
-        try (OpenLoop gets = gets()) {
-            OpenLoop.Running running = gets.start(1000);
-            while (asked.get() < 20) {
-                TimeUnit.MILLISECONDS.sleep(1);
-            }
-            // All sent requests have been answered, and no more are sent.
-            assertThat(running.end().withoutFailure().getTotalCount()).isEqualTo(asked.get());
-        }
+    private static long longerThan(OpenLoop.Answers answers, double millis) {
+        return answers.nanos().getTotalCount() - answers.nanos().getCountBetweenValues(0, (long) (millis * 1e6));
     }
 }
