@@ -75,7 +75,7 @@ class WallClockTest {
             "events that are compared between members",
             List.of("SelfObserver", "Timeline", "Replacements", "RepairRules"),
             "a number that differs between starts",
-            List.of("EtcdServer", "Replication", "Reconfiguration"));
+            List.of("ServerEnvironment", "Replication", "Reconfiguration"));
 
     @Test
     void shouldReadTheWallClockOnlyForDates() {

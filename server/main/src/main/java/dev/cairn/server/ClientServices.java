@@ -1,5 +1,7 @@
 package dev.cairn.server;
 
+import dev.cairn.admin.audit.AuditLog;
+import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.cluster.peer.MemberPromotion;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
@@ -12,7 +14,9 @@ import dev.cairn.member.membership.LeadershipTransfer;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.meter.MemberMeter;
-import dev.cairn.member.thread.FairReads;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.PeriodicDuties;
+import dev.cairn.member.thread.Watchdog;
 import dev.cairn.member.version.Downgrades;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.AuthGuard;
@@ -36,36 +40,47 @@ import dev.cairn.telemetry.tracing.Tracing;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.protobuf.services.HealthStatusManager;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The gRPC services that a member offers to clients. Created by one thread; the services are thread-safe. */
 final class ClientServices {
+    private static final long RENEWAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final Replication replication;
+    private final long electionNanos;
+    private final BooleanSupplier stalled;
+    private final HealthStatusManager health = new HealthStatusManager();
     private final Access access;
     private final Reconfiguration reconfiguration;
     private final LeaderWatch leaderWatch;
     private final Renewals renewals = new Renewals();
     private final LearnerInterceptor learners;
     private final List<ServerInterceptor> interceptors;
-    private final List<ServerServiceDefinition> all;
+    private final List<ServerServiceDefinition> own;
 
     ClientServices(
             ServerConfig config,
             MemberCore core,
             Logins logins,
-            Administration administration,
+            AuditLog audit,
+            ClientTable clients,
             PeerLinks peers,
             Metrics metrics,
             MemberMeter meter,
             Tracing tracing,
-            FairReads readers,
-            Executor fullScans,
-            ExecutorService backups,
-            BooleanSupplier stalled) {
-        Replication replication = core.replication();
+            WorkerPools pools,
+            Supplier<Watchdog.@Nullable Stall> stall) {
+        stalled = () -> stall.get() != null;
+        electionNanos = TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis());
+        replication = core.replication();
         StateMachine stateMachine = core.stateMachine();
         access = core.accessControl().access();
         Proposer proposer = TracedProposer.of(tracing, new CallerProposer(replication.internalProposer(), access));
@@ -76,7 +91,7 @@ final class ClientServices {
                 replication.peers(),
                 Clock.systemUTC(),
                 meter);
-        StoreServices store = StoreServices.of(config, core, peers, metrics, readers, access, proposer);
+        StoreServices store = StoreServices.of(config, core, peers, metrics, pools.readers, access, proposer);
         ServerServiceDefinition kv = guarded(store.kv());
         ServerServiceDefinition watch = guarded(store.watch());
         ServerServiceDefinition lease = guarded(store.lease());
@@ -88,18 +103,18 @@ final class ClientServices {
                 new Caller.Interceptor(),
                 new CallMeter(
                         metrics.server,
-                        new ClientMeter(administration.observer.clients(), access),
+                        new ClientMeter(clients, access),
                         config.warningUnaryRequestDuration(),
                         config.warningApplyDuration()),
                 new ClientMetadata(leaderWatch, metrics.server.clientRequestsTotal),
                 learners,
-                new AuditInterceptor(administration.audit, access));
-        all = List.of(
+                new AuditInterceptor(audit, access));
+        own = List.of(
                 intercepted(kv),
                 intercepted(watch),
                 intercepted(lease),
-                intercepted(guarded(administration.service.bindService())),
-                intercepted(guarded(logins.service(tracing, proposer).bindService())),
+                intercepted(guarded(logins.service(replication, stateMachine.headers(), tracing, proposer)
+                        .bindService())),
                 intercepted(new LockService(local::ofCurrentCaller).bindService()),
                 intercepted(new ElectionService(local::ofCurrentCaller).bindService()),
                 intercepted(guarded(new ClusterService(
@@ -121,27 +136,44 @@ final class ClientServices {
                                 new Downgrades(
                                         replication.cluster(), replication.reads(), replication.internalProposer()),
                                 stateMachine.headers(),
-                                fullScans,
+                                pools.fullScans,
                                 new SnapshotStreams(
                                         stateMachine.store(),
                                         () -> replication.cluster().view().storageVersion(),
                                         peers.directories()::founding,
-                                        backups,
+                                        pools.backups,
                                         metrics.disk.backendSnapshotDurationSeconds::observeNanos))
                         .bind())));
     }
 
-    /** The services for the client port. */
-    List<ServerServiceDefinition> all() {
+    /** The member's own services and those of the extensions. */
+    List<ServerServiceDefinition> with(List<Extension> extensions) {
+        List<ServerServiceDefinition> all = new ArrayList<>(own);
+        extensions.forEach(extension -> extension.services().forEach(each -> all.add(intercepted(guarded(each)))));
         return all;
     }
 
-    /** Ends streams when there is no leader. The caller must run it periodically. */
-    LeaderWatch leaderWatch() {
-        return leaderWatch;
+    /**
+     * Lets clients know of a stall or a missing leader. For the watchdog's thread, because housekeeping may wait for a
+     * disk that hangs.
+     */
+    Duty availabilityDuty(long nowNanos) {
+        return PeriodicDuties.onlyEvery(electionNanos, nowNanos, () -> {
+            if (stalled.getAsBoolean()) {
+                replication.failOverdue(System.nanoTime());
+            }
+            leaderWatch.check();
+            health.setStatus(
+                    HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
+                    stalled.getAsBoolean() ? ServingStatus.NOT_SERVING : ServingStatus.SERVING);
+        });
     }
 
-    /** Renews the leases of waiting calls. A duty. */
+    Duty renewalDuty(long nowNanos) {
+        return PeriodicDuties.every(RENEWAL_NANOS, nowNanos, renewals::doWork);
+    }
+
+    /** Renews the leases of waiting calls. */
     Renewals renewals() {
         return renewals;
     }
@@ -156,9 +188,9 @@ final class ClientServices {
         return reconfiguration;
     }
 
-    /** For a service that needs none of the other interceptors. */
-    ServerServiceDefinition refusedByLearners(ServerServiceDefinition service) {
-        return ServerInterceptors.intercept(service, learners);
+    /** The service {@code grpc.health.v1.Health}. A learner refuses it, as it refuses most other calls. */
+    ServerServiceDefinition healthService() {
+        return ServerInterceptors.intercept(health.getHealthService(), learners);
     }
 
     private ServerServiceDefinition intercepted(ServerServiceDefinition service) {

@@ -69,8 +69,8 @@ public final class ListeningMember {
         ClientPort clients = ClientPort.bind(config, host.loops(), content::join);
         EtcdServer server = new EtcdServer(config, metrics, peerTls, host);
         member.complete(server);
-        content.complete(new ClientPortHandlers(config, server, metrics).content());
-        peerContent.complete(PeerPortHandlers.of(server));
+        content.complete(server.clientContent());
+        peerContent.complete(server.peerContent());
         return new ListeningMember(config, peers, clients, host.loops(), content.join(), server);
     }
 

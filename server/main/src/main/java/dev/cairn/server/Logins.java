@@ -3,8 +3,9 @@ package dev.cairn.server;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.auth.password.PasswordVerifier;
 import dev.cairn.member.AccessControl;
-import dev.cairn.member.MemberCore;
+import dev.cairn.member.Replication;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.rpc.AuthService;
 import dev.cairn.rpc.PasswordLogin;
@@ -21,15 +22,15 @@ final class Logins implements AutoCloseable {
     /** The size of the cache of verified passwords, which saves the hash at repeated logins. */
     private static final int REMEMBERED_PASSWORDS_MAX = 1000;
 
-    private final MemberCore core;
+    private final AccessControl control;
     private final PasswordHasher hasher;
     private final PasswordVerifier verifier;
 
     /** Hashing takes tens of milliseconds by design. Half of the cores stay free for all other work. */
     private final ExecutorService passwords;
 
-    Logins(MemberCore core, PasswordHasher hasher, SecureRandom random, ThreadOwner threads) {
-        this.core = core;
+    Logins(AccessControl control, PasswordHasher hasher, SecureRandom random, ThreadOwner threads) {
+        this.control = control;
         this.hasher = hasher;
         passwords = threads.newPool(
                 "etcd-password", Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
@@ -37,22 +38,19 @@ final class Logins implements AutoCloseable {
     }
 
     /** @param asCaller proposes as the user who makes the call */
-    AuthService service(Tracing tracing, Proposer asCaller) {
-        AccessControl control = core.accessControl();
+    AuthService service(Replication replication, ResponseHeaders headers, Tracing tracing, Proposer asCaller) {
         PasswordLogin login = new PasswordLogin(
                 control.users(),
                 control.tokens(),
                 verifier,
                 passwords,
-                core.replication().reads(),
-                TracedProposer.of(tracing, core.replication().internalProposer()));
-        return new AuthService(
-                asCaller, login, hasher, passwords, core.stateMachine().headers());
+                replication.reads(),
+                TracedProposer.of(tracing, replication.internalProposer()));
+        return new AuthService(asCaller, login, hasher, passwords, headers);
     }
 
     /** The parts that the v2 API needs for users. */
     AdminHandlers.Users forV2() {
-        AccessControl control = core.accessControl();
         Requesters requesters = new Requesters(control.users(), control.access(), verifier);
         return new AdminHandlers.Users(control.users(), requesters, hasher, passwords);
     }

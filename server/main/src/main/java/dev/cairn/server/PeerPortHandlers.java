@@ -3,31 +3,36 @@ package dev.cairn.server;
 import dev.cairn.cluster.peer.LeaseForwarding;
 import dev.cairn.cluster.peer.PeerHandlers;
 import dev.cairn.cluster.peer.PeerRepairs;
+import dev.cairn.member.Leases;
+import dev.cairn.member.MemberCore;
+import dev.cairn.member.Replication;
+import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Promotion;
 import dev.cairn.proto.EtcdVersion;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.Router;
 import dev.cairn.transport.http.StatusHandlers;
+import java.util.List;
+import java.util.concurrent.Executor;
 
 /** The HTTP content of the peer port. */
 final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
-    static HttpHandler of(EtcdServer server) {
-        Cluster cluster = server.cluster();
-        PeerHandlers pages = new PeerHandlers(
-                cluster,
-                LocalHashes.of(server.store()),
-                server.reads(),
-                server.promotion(),
-                () -> cluster.view().downgradeTarget() != null,
-                server.fullScans());
-        LeaseForwarding leases =
-                new LeaseForwarding(server.lessor(), server.reads(), server.renewals(), server.requestLimit());
-        Router router = pages.router(leases, () -> versions(cluster));
-        server.reports().addTo(router);
-        PeerRepairs.addTo(router, server.replacements());
+    static HttpHandler of(MemberCore core, Promotion promotion, Executor fullScans, List<Extension> extensions) {
+        Replication replication = core.replication();
+        Cluster cluster = replication.cluster();
+        ReadGate reads = replication.reads();
+        Leases leases = core.leases();
+        LocalHashes hashes = LocalHashes.of(core.stateMachine().store());
+        var forwarding = new LeaseForwarding(leases.lessor(), reads, leases.renewals(), replication.requestTimeout());
+        Router router = new PeerHandlers(
+                        cluster, hashes, reads, promotion, () -> cluster.view().downgradeTarget() != null, fullScans)
+                .router(forwarding, () -> versions(cluster));
+        extensions.forEach(extension -> extension.addPeerRoutes(router));
+        PeerRepairs.addTo(router, core.replacements());
         return router;
     }
 

@@ -2,7 +2,10 @@ package dev.cairn.server;
 
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.member.Leases;
 import dev.cairn.member.MemberCore;
+import dev.cairn.member.Replication;
+import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.thread.FairReads;
@@ -27,36 +30,39 @@ record StoreServices(ServerServiceDefinition kv, ServerServiceDefinition watch, 
             FairReads readers,
             Access access,
             Proposer proposer) {
+        Replication replication = core.replication();
+        StateMachine stateMachine = core.stateMachine();
+        Leases leases = core.leases();
         return new StoreServices(
                 new KvService(
-                                core.stateMachine().store(),
+                                stateMachine.store(),
                                 proposer,
-                                core.replication().reads(),
-                                core.stateMachine().admission(),
+                                replication.reads(),
+                                stateMachine.admission(),
                                 access,
-                                core.stateMachine().headers(),
+                                stateMachine.headers(),
                                 readers,
                                 config.maxTxnOps(),
                                 config.maxRequestBytes())
                         .bind(),
                 new WatchService(
-                                core.stateMachine().watches(),
+                                stateMachine.watches(),
                                 access,
                                 metrics.server,
                                 metrics.network.serverStreamFailuresTotal)
                         .bind(),
                 new LeaseService(
-                                core.leases().lessor(),
-                                core.leases().renewals(),
-                                peers.leases(core.replication(), core.leases()),
+                                leases.lessor(),
+                                leases.renewals(),
+                                peers.leases(replication, leases),
                                 proposer,
-                                core.replication().reads(),
-                                core.stateMachine().admission(),
-                                core.stateMachine().headers(),
+                                replication.reads(),
+                                stateMachine.admission(),
+                                stateMachine.headers(),
                                 access,
-                                core.replication()::nextId,
+                                replication::nextId,
                                 readers,
-                                core.stateMachine().store().responseMemory())
+                                stateMachine.store().responseMemory())
                         .bind());
     }
 }

@@ -121,7 +121,7 @@ public final class TrainingRun {
                     config,
                     loops,
                     tls.listeners(),
-                    () -> PeerPortHandlers.of(member.join()),
+                    () -> member.join().peerContent(),
                     () -> member.join().newRaftHandler());
             ports.add(port);
             members.add(member);

@@ -4,19 +4,23 @@ import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
+import dev.cairn.member.Replication;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
+import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.FairReads;
+import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.Caller;
 import dev.cairn.rpc.CallerProposer;
 import dev.cairn.rpc.TracedProposer;
 import dev.cairn.rpc.concurrency.LocalCalls;
 import dev.cairn.rpc.concurrency.MemberCalls;
-import dev.cairn.rpc.concurrency.Renewals;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.tracing.Tracing;
 import dev.cairn.transport.http.HttpHandler;
@@ -27,24 +31,30 @@ import dev.cairn.v2.V3Store;
 import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.AuditedHandler;
 import dev.cairn.v2.admin.Requesters;
+import dev.cairn.v2.admin.StoreCounters;
 import dev.cairn.v2.http.ExpiredDirectorySweeper;
 import dev.cairn.v2.http.KeyHandlers;
 import dev.cairn.v2.http.MemberV3Store;
+import dev.cairn.v2.http.SystemClocks;
+import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * etcd's v2 API on this member. Requests for keys become calls to the same services that clients call. They are made as
  * root after a permission check of their own, because clients of v2 have no permissions for the v3 keys that store the
  * v2 nodes. Created by one thread; the parts it returns are thread-safe.
  */
-final class V2Api {
+final class V2Api implements Extension {
     /** Any value is accepted, see {@link dev.cairn.member.access.RootTokens}. */
     private static final String ROOT_TOKEN = "v2";
 
+    private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final KeyRange EXPIRING = new KeyRange(Layout.expiringBegin(), Layout.expiringEnd());
 
-    private final MemberCore core;
+    private final MemberStatus status;
+    private final MvccStore keys;
     private final Executor readers;
     private final AuditLog audit;
     private final LocalCalls.Services services;
@@ -56,27 +66,38 @@ final class V2Api {
     V2Api(
             ServerConfig config,
             MemberCore core,
+            ClientServices v3,
+            AdminHandlers.Users users,
             PeerLinks peers,
             Metrics metrics,
             Tracing tracing,
             FairReads readers,
-            Renewals renewals,
-            AdminHandlers admin,
-            Requesters requesters,
             AuditLog audit,
-            Clocks clocks) {
+            MemberHost host) {
         this.audit = audit;
-        this.core = core;
-        this.admin = admin;
-        this.requesters = requesters;
         this.readers = readers;
+        Replication replication = core.replication();
+        status = replication.status();
+        keys = core.stateMachine().store();
+        requesters = users.requesters();
+        Clocks clocks = new SystemClocks(host.skippedNanos());
+        var counters = new StoreCounters(
+                metrics.server.leaseExpiredTotal::value, () -> (long) metrics.mvcc.watcherTotal.value());
+        admin = new AdminHandlers(
+                replication.cluster(),
+                replication.status(),
+                v3.reconfiguration(),
+                new AdminHandlers.Statistics(config.name(), peers.traffic(), counters),
+                users,
+                replication.reads(),
+                replication.internalProposer(),
+                Clock.systemDefaultZone());
         Access asRoot = core.accessControl().rootAccess();
-        Proposer proposer =
-                TracedProposer.of(tracing, new CallerProposer(core.replication().internalProposer(), asRoot));
+        Proposer proposer = TracedProposer.of(tracing, new CallerProposer(replication.internalProposer(), asRoot));
         StoreServices store = StoreServices.of(config, core, peers, metrics, readers, asRoot, proposer);
-        services = new LocalCalls.Services(List.of(store.kv(), store.watch(), store.lease()), renewals);
+        services = new LocalCalls.Services(List.of(store.kv(), store.watch(), store.lease()), v3.renewals());
         pages = new KeyHandlers(
-                Long.toHexString(core.stateMachine().headers().clusterId()),
+                Long.toHexString(replication.cluster().identity().clusterId()),
                 (request, asked) -> requesters.permits(request, asked.recursive()),
                 admin.operations(),
                 this::v3,
@@ -85,25 +106,26 @@ final class V2Api {
     }
 
     /** Adds the audit of the v2 API to a handler. */
-    HttpHandler audited(HttpHandler handler) {
+    @Override
+    public HttpHandler intercept(HttpHandler handler) {
         return audit.isEnabled() ? new AuditedHandler(handler, requesters, audit) : handler;
     }
 
-    void addTo(Router router) {
+    @Override
+    public void addClientRoutes(Router router) {
         pages.addTo(router);
         admin.addTo(router);
     }
 
-    /**
-     * Starts to remove expired directories if there may be any. Called on the housekeeping thread every half second.
-     */
-    void sweep() {
-        sweeper.sweep(System.nanoTime());
+    /** Removes expired directories. */
+    @Override
+    public List<Duty> duties(long nowNanos) {
+        return List.of(PeriodicDuties.onlyEvery(SWEEP_NANOS, nowNanos, () -> sweeper.sweep(System.nanoTime())));
     }
 
     private boolean mayHaveToSweep() {
         try {
-            return core.replication().isLeader() && core.stateMachine().store().holdsAny(EXPIRING);
+            return status.isLeader() && keys.holdsAny(EXPIRING);
         } catch (KvException e) {
             // The revision was just compacted. The next call comes soon.
             return false;
@@ -117,12 +139,6 @@ final class V2Api {
         Caller.inContext(root)
                 .withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended))
                 .run(() -> calls[0] = services.ofCurrentCaller());
-        return new MemberV3Store(
-                calls[0],
-                core.replication().status(),
-                executor,
-                readers,
-                audit,
-                core.stateMachine().store().responseMemory());
+        return new MemberV3Store(calls[0], status, executor, readers, audit, keys.responseMemory());
     }
 }

@@ -60,8 +60,7 @@ final class RunningMember implements AutoCloseable {
                 metrics,
                 PeerTls.of(config),
                 MemberHost.ofProcess(config, loops, (thread, cause) -> failure.compareAndSet(null, cause)));
-        CompletableFuture<ClientPort.Content> content =
-                CompletableFuture.completedFuture(new ClientPortHandlers(config, server, metrics).content());
+        CompletableFuture<ClientPort.Content> content = CompletableFuture.completedFuture(server.clientContent());
         port = ClientPort.bind(config, loops, content::join);
         assertThat(server.published()).succeedsWithin(Duration.ofSeconds(START_SECONDS));
         port.serve();

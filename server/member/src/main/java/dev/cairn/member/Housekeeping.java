@@ -55,7 +55,7 @@ public final class Housekeeping implements AutoCloseable {
         store = stateMachine.store();
         proposer = replication.internalProposer();
         memberId = replication.memberId();
-        leading = replication::isLeader;
+        leading = replication.status()::isLeader;
         versions = new VersionMonitor(
                 replication.cluster(),
                 replication.status(),

@@ -56,7 +56,7 @@ public final class Replication {
         long timeoutMillis = REQUEST_TIMEOUT_MILLIS + 2 * config.electionTimeoutMillis();
         requestTimeout = Duration.ofMillis(timeoutMillis);
         cluster = new Cluster(state.identity(), state.store());
-        status = new StatusBoard(appliedIndex, clock);
+        status = new StatusBoard(cluster.localId(), appliedIndex, clock);
         ids = RequestIds.forStart(state.identity().memberId(), environment.wallClockMillis(), environment::randomBelow);
         HeapShare heap = new HeapShare(config.heapBytes());
         inbox = new RaftInbox(heap, environment::wakeRaft, environment::runRaft);
@@ -90,12 +90,7 @@ public final class Replication {
     }
 
     public long memberId() {
-        return cluster.identity().memberId();
-    }
-
-    /** Whether this member leads, as far as it knows. */
-    public boolean isLeader() {
-        return status.leader() == memberId();
+        return cluster.localId();
     }
 
     /** A number that no other request of this cluster has. */

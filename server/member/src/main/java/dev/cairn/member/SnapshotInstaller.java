@@ -80,7 +80,7 @@ final class SnapshotInstaller {
                 .addKeyValue("revision", parts.store().currentRevision())
                 .addKeyValue("took", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun) + "ms")
                 .log();
-        if (parts.cluster().view().removed().contains(parts.cluster().identity().memberId())) {
+        if (parts.cluster().view().removed().contains(parts.cluster().localId())) {
             removedSelf.run();
         }
     }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 class AuthGuardTest {
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-    private final StatusBoard status = new StatusBoard(() -> 0, NanoClock.SYSTEM);
+    private final StatusBoard status = new StatusBoard(1, () -> 0, NanoClock.SYSTEM);
     private final LeaseKeys noLeases = new LeaseKeys() {
         @Override
         public List<ByteString> attachedKeys(long lease) {

@@ -119,7 +119,7 @@ public final class QuotaResumption {
     private List<String> missing(boolean extended) {
         return cluster.view().members().stream()
                 .map(Member::id)
-                .filter(id -> id != cluster.identity().memberId() && !resumes.test(id, extended))
+                .filter(id -> id != cluster.localId() && !resumes.test(id, extended))
                 .map(Long::toHexString)
                 .toList();
     }

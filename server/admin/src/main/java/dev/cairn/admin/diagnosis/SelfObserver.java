@@ -2,7 +2,9 @@ package dev.cairn.admin.diagnosis;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
+import dev.cairn.member.Replication;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.Roster;
 import dev.cairn.member.thread.Duty;
@@ -25,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -46,7 +49,9 @@ public final class SelfObserver {
     private static final int FULL_QUEUE_SECONDS = 5;
     private static final int RECENT_SECONDS = 600;
 
-    private final MemberCore core;
+    private final Replication replication;
+    private final Alarms alarms;
+    private final Future<?> published;
     private final MemberStatus status;
     private final MvccStore store;
     private final Metrics metrics;
@@ -86,10 +91,12 @@ public final class SelfObserver {
         this.handOvers = handOvers;
         windows = new Windows(metrics, clients);
         links = new LinkHistory(metrics.network);
-        this.core = core;
+        replication = core.replication();
+        alarms = core.stateMachine().alarms();
+        published = core.published();
         this.metrics = metrics;
         this.stall = stall;
-        status = core.replication().status();
+        status = replication.status();
         store = core.stateMachine().store();
         compactsItself = switch (config.autoCompactionMode()) {
             case PERIODIC -> config.autoCompactionPeriod().compareTo(Duration.ZERO) > 0;
@@ -124,16 +131,16 @@ public final class SelfObserver {
 
     private void observeState() {
         long wallMillis = System.currentTimeMillis();
-        Roster roster = Roster.of(core.replication().cluster());
+        Roster roster = Roster.of(replication.cluster());
         Watchdog.Stall stalled = stall.get();
         events.observe(
                 new EventLog.State(
-                        core.published().isDone(),
+                        published.isDone(),
                         status.leader(),
                         status.term(),
                         roster.members(),
-                        core.stateMachine().alarms().list(AlarmType.NONE),
-                        ids(roster.members(), core.replication().peers()::isActive),
+                        alarms.list(AlarmType.NONE),
+                        ids(roster.members(), replication.peers()::isActive),
                         stalled == null ? "" : stalled.loop(),
                         roster.repairing()),
                 wallMillis);
@@ -157,8 +164,8 @@ public final class SelfObserver {
         earlierHandOvers.add(handOvers.getAsLong());
         fullQueues.add(metrics.cairn.nearlyFullQueues());
         slowWatchers.add((long) metrics.mvcc.slowWatcherTotal.value());
-        List<Member> members = core.replication().cluster().view().members();
-        links.observe(ids(members, id -> true), ids(members, core.replication().peers()::isActive));
+        List<Member> members = replication.cluster().view().members();
+        links.observe(ids(members, id -> true), ids(members, replication.peers()::isActive));
         auditDropped.add(metrics.cairn.auditDropped.value());
         if (store.compactedRevision() != compactedRevision) {
             compactedRevision = store.compactedRevision();
@@ -202,11 +209,11 @@ public final class SelfObserver {
                 .setSlowWatchers(Collections.min(slowWatchers.all()))
                 .setFileBytes(store.sizeOnDisk())
                 .setLogBusyMillis(
-                        TimeUnit.NANOSECONDS.toMillis(core.replication().log().busyNanos(System.nanoTime())))
+                        TimeUnit.NANOSECONDS.toMillis(replication.log().busyNanos(System.nanoTime())))
                 .setDefragmenting(metrics.disk.defragInflight.value() > 0);
         clients.addFutureWatches(vitals);
         for (PeerLink.Builder link : vitals.getLinksBuilderList()) {
-            links.addTo(link.setActive(core.replication().peers().isActive(link.getMember())));
+            links.addTo(link.setActive(replication.peers().isActive(link.getMember())));
         }
         for (Logs.Warning line : Logs.recentWarnings()) {
             vitals.addWarningsBuilder()
@@ -239,7 +246,7 @@ public final class SelfObserver {
                         metrics.disk.walFsyncDurationSeconds.distribution().since(earlierSyncs)))
                 .setAuditFailing(metrics.cairn.auditFailing.value() > 0)
                 .setAuditDropped(metrics.cairn.auditDropped.value() - auditDropped.oldest());
-        for (AlarmMember alarm : core.stateMachine().alarms().list(AlarmType.NONE)) {
+        for (AlarmMember alarm : alarms.list(AlarmType.NONE)) {
             vitals.addAlarmsBuilder()
                     .setMember(alarm.getMemberID())
                     .setType(alarm.getAlarm().name());

@@ -6,6 +6,7 @@ import dev.cairn.files.FileFailures;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.defragment.Defragmentation;
+import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,12 +42,38 @@ public final class Bootstrap {
     private static final long OVERLAY_BYTES_MAX = 64L << 20;
 
     /**
-     * The caller closes the store and the log, and then the directory.
+     * The open files of a member.
      *
      * @param introduced the members of the cluster that is joined, whose requests must be answered before the log
      *     contains them
      */
-    public record Result(RecoveredState state, AutoCloseable directory, List<Member> introduced) {}
+    public record Result(RecoveredState state, AutoCloseable directory, List<Member> introduced) {
+        /** @param random returns the ID of a new directory */
+        public DirectoryIdFile openDirectoryIds(LongSupplier random) throws StartException {
+            try {
+                return new DirectoryIdFile(state.walDirectory(), state.identity(), random);
+            } catch (IOException e) {
+                throw new StartException("cannot access the ID of the data directory: " + FileFailures.text(e), e);
+            }
+        }
+
+        /** Closes the store and the log, and then unlocks the directory. */
+        public void close() {
+            try {
+                state.store().close();
+            } finally {
+                try {
+                    state.wal().close();
+                    directory.close();
+                } catch (Exception e) {
+                    LOG.atWarn()
+                            .setMessage("failed to close the log")
+                            .setCause(e)
+                            .log();
+                }
+            }
+        }
+    }
 
     private Bootstrap() {}
 

@@ -158,7 +158,7 @@ public final class ForwardedLeases implements LeaderLessor {
                 completion.fail(leader == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
                 return;
             }
-            if (leader == cluster.identity().memberId()) {
+            if (leader == cluster.localId()) {
                 serveLocally();
                 return;
             }

@@ -90,7 +90,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
 
     /** Connects to exactly the other members in this view from now on. */
     public void connectTo(Cluster.View view) {
-        long self = cluster.identity().memberId();
+        long self = cluster.localId();
         for (Long id : List.copyOf(known.keySet())) {
             if (view.member(id) == null) {
                 known.remove(id);

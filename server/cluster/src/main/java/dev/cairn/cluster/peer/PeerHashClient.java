@@ -45,7 +45,7 @@ public final class PeerHashClient implements PeerHashes {
     public List<Response> at(long revision) {
         List<Response> answers = new ArrayList<>();
         for (Member member : cluster.view().members()) {
-            if (member.id() != cluster.identity().memberId()
+            if (member.id() != cluster.localId()
                     && asked.test(member)
                     && !member.peerUrls().isEmpty()) {
                 answers.add(ask(member, revision));
@@ -64,9 +64,7 @@ public final class PeerHashClient implements PeerHashes {
             last = reply.failure() == null ? Failure.UNREACHABLE : reply.failure();
             LOG.atWarn()
                     .setMessage("failed hash kv request")
-                    .addKeyValue(
-                            "local-member-id",
-                            MemberIdentity.hex(cluster.identity().memberId()))
+                    .addKeyValue("local-member-id", MemberIdentity.hex(cluster.localId()))
                     .addKeyValue("requested-revision", revision)
                     .addKeyValue("remote-peer-endpoint", url)
                     .addKeyValue("error", reply.error())

@@ -130,7 +130,7 @@ public final class PeerLinks implements AutoCloseable {
             SnapshotExchange snapshots,
             PrefixQuotas quotas,
             DirectoryGuard directories) {
-        long self = cluster.identity().memberId();
+        long self = cluster.localId();
         PeerConfig standard = PeerConfig.of(
                 self,
                 cluster.identity().clusterId(),

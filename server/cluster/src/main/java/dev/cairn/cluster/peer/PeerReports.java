@@ -78,10 +78,9 @@ public final class PeerReports implements MemberReports {
         long startNanos = System.nanoTime();
         Roster roster = Roster.of(cluster);
         for (Member member : roster.members()) {
-            CompletionStage<MemberOverview> row =
-                    member.id() == cluster.identity().memberId()
-                            ? localReport.apply(request).thenApply(report -> rowOf(member, report))
-                            : ask(member, request);
+            CompletionStage<MemberOverview> row = member.id() == cluster.localId()
+                    ? localReport.apply(request).thenApply(report -> rowOf(member, report))
+                    : ask(member, request);
             rows.add(row.exceptionally(failure -> silentRow(member, failure, System.nanoTime() - startNanos))
                     .thenApply(known -> known.toBuilder()
                             .setRepairing(roster.repairing().contains(member.id()))
@@ -104,7 +103,7 @@ public final class PeerReports implements MemberReports {
 
     private CompletableFuture<List<PeerLink>> tryLinks() {
         List<CompletableFuture<PeerLink>> links = cluster.view().members().stream()
-                .filter(member -> member.id() != cluster.identity().memberId())
+                .filter(member -> member.id() != cluster.localId())
                 .map(this::link)
                 .toList();
         return CompletableFuture.allOf(links.toArray(CompletableFuture[]::new))

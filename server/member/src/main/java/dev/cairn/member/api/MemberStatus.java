@@ -15,6 +15,9 @@ public interface MemberStatus {
 
     boolean isLearner();
 
+    /** Whether this member leads, as far as it knows. */
+    boolean isLeader();
+
     default boolean hasLeader() {
         return leader() != 0;
     }

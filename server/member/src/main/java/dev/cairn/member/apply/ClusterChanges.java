@@ -136,7 +136,7 @@ public final class ClusterChanges {
                     return refusal;
                 }
                 cluster.remove(change.nodeId(), change.context());
-                if (change.nodeId() == cluster.identity().memberId()) {
+                if (change.nodeId() == cluster.localId()) {
                     listener.removedSelf();
                 }
             }

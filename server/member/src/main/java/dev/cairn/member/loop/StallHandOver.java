@@ -64,7 +64,7 @@ public final class StallHandOver implements Duty {
             return 0;
         }
         nextNanos = nowNanos + timeoutNanos / LOOKS_PER_TIMEOUT;
-        long self = cluster.identity().memberId();
+        long self = cluster.localId();
         long since = stalled.applyAsLong(nowNanos);
         if (since < timeoutNanos || status.leader() != self) {
             return 0;

@@ -21,9 +21,11 @@ public final class StatusBoard implements MemberStatus {
     private volatile long leaderSinceNanos;
     private volatile boolean hasHadLeader;
     private volatile long confirmedNanos;
+    private final long memberId;
     private final NanoClock clock;
 
-    public StatusBoard(LongSupplier appliedIndex, NanoClock clock) {
+    public StatusBoard(long memberId, LongSupplier appliedIndex, NanoClock clock) {
+        this.memberId = memberId;
         this.clock = clock;
         this.appliedIndex = appliedIndex;
         this.confirmedNanos = clock.nanos() - LONG_AGO_NANOS;
@@ -32,6 +34,11 @@ public final class StatusBoard implements MemberStatus {
     @Override
     public long leader() {
         return leader;
+    }
+
+    @Override
+    public boolean isLeader() {
+        return leader == memberId;
     }
 
     @Override

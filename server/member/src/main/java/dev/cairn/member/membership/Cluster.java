@@ -170,6 +170,11 @@ public final class Cluster {
         return identity;
     }
 
+    /** The ID of this member. */
+    public long localId() {
+        return identity.memberId();
+    }
+
     public View view() {
         return view;
     }

@@ -3,9 +3,19 @@ package dev.cairn.member.membership;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.proto.EtcdError;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Transfers leadership to a given member, with etcd's checks. Thread-safe; never blocks. */
+/** Transfers leadership on request or before a stop, with etcd's checks. Thread-safe. */
 public final class LeadershipTransfer {
+    private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
+
     private final Cluster cluster;
     private final MemberStatus status;
     private final RaftGroup raft;
@@ -18,10 +28,10 @@ public final class LeadershipTransfer {
 
     /**
      * Completes with the member's ID once it is the leader, or at once if it is already. Fails with NOT_LEADER,
-     * BAD_LEADER_TRANSFEREE, or as {@link RaftGroup#transferLeadership} does.
+     * BAD_LEADER_TRANSFEREE, or as {@link RaftGroup#transferLeadership} does. Never blocks.
      */
     public void moveTo(long memberId, Completion<Long> completion) {
-        if (status.leader() != cluster.identity().memberId()) {
+        if (!status.isLeader()) {
             completion.fail(EtcdError.NOT_LEADER);
             return;
         }
@@ -31,5 +41,48 @@ public final class LeadershipTransfer {
             return;
         }
         raft.transferLeadership(memberId, completion);
+    }
+
+    /**
+     * Transfers leadership if this member is the leader and another voter is connected. Blocks for at most the limit.
+     *
+     * @param successor chooses among the other voters; returns null if none is connected
+     */
+    public void handOver(Function<List<Member>, @Nullable Member> successor, Duration limit) {
+        long self = cluster.localId();
+        List<Member> others = cluster.view().voters().stream()
+                .filter(member -> member.id() != self)
+                .toList();
+        if (!status.isLeader() || others.isEmpty()) {
+            LOG.atInfo()
+                    .setMessage(
+                            others.isEmpty()
+                                    ? "skipped leadership transfer for single voting member cluster"
+                                    : "skipped leadership transfer; local server is not leader")
+                    .addKeyValue("local-member-id", MemberIdentity.hex(self))
+                    .addKeyValue("current-leader-member-id", MemberIdentity.hex(status.leader()))
+                    .log();
+            return;
+        }
+        Member next = successor.apply(others);
+        if (next == null) {
+            LOG.warn("leadership transfer failed: no other voter is connected");
+            return;
+        }
+        LOG.atInfo()
+                .setMessage("leadership transfer starting")
+                .addKeyValue("local-member-id", MemberIdentity.hex(self))
+                .addKeyValue("current-leader-member-id", MemberIdentity.hex(self))
+                .addKeyValue("transferee-member-id", MemberIdentity.hex(next.id()))
+                .log();
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        raft.transferLeadership(next.id(), Completion.of(leader -> done.complete(true), error -> done.complete(false)));
+        boolean moved = done.completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        (moved ? LOG.atInfo() : LOG.atWarn())
+                .setMessage(moved ? "leadership transfer finished" : "leadership transfer failed")
+                .addKeyValue("local-member-id", MemberIdentity.hex(self))
+                .addKeyValue("transferee-member-id", MemberIdentity.hex(next.id()))
+                .log();
     }
 }

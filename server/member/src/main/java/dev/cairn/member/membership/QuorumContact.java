@@ -23,7 +23,7 @@ public final class QuorumContact {
      */
     public boolean heldSince(long sinceNanos) {
         long leader = status.leader();
-        long self = cluster.identity().memberId();
+        long self = cluster.localId();
         if (leader != self) {
             return peers.isActiveSince(leader, sinceNanos);
         }

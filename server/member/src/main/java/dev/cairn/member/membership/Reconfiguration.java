@@ -57,7 +57,7 @@ public final class Reconfiguration {
         this.cluster = cluster;
         this.raft = raft;
         this.strict = strict;
-        this.guard = new QuorumGuard(cluster.identity().memberId(), peers);
+        this.guard = new QuorumGuard(cluster.localId(), peers);
         this.clock = clock;
         this.promotions = promotions;
     }
@@ -164,8 +164,7 @@ public final class Reconfiguration {
     private void refuse(String what, String whom, EtcdError error, Completion<?> completion) {
         LOG.atWarn()
                 .setMessage(refusalLine(what, error))
-                .addKeyValue(
-                        "local-member-id", MemberIdentity.hex(cluster.identity().memberId()))
+                .addKeyValue("local-member-id", MemberIdentity.hex(cluster.localId()))
                 .addKeyValue("requested-member-" + what, whom)
                 .addKeyValue("error", error.message())
                 .log();

@@ -70,7 +70,7 @@ public final class Replica {
 
     /** A voter goes on, because its cluster may need the vote. A member that joins is neither at first. */
     private void reportVoter() {
-        Member self = cluster.view().member(cluster.identity().memberId());
+        Member self = cluster.view().member(cluster.localId());
         if (self != null && !self.learner() && !reportedVoter) {
             reportedVoter = true;
             LOG.atWarn()

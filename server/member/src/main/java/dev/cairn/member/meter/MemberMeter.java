@@ -55,7 +55,7 @@ public final class MemberMeter
         metrics.server.version.with(EtcdVersion.SERVER).set(1);
         metrics.server.goVersion.with("java" + Runtime.version().feature()).set(1);
         metrics.server.hasLeader.setSupplier(() -> status.hasLeader() ? 1 : 0);
-        metrics.server.isLeader.setSupplier(() -> status.leader() == memberId ? 1 : 0);
+        metrics.server.isLeader.setSupplier(() -> status.isLeader() ? 1 : 0);
         metrics.server.isLearner.setSupplier(() -> status.isLearner() ? 1 : 0);
         metrics.server.proposalsCommittedTotal.setSupplier(status::committedIndex);
         metrics.server.proposalsAppliedTotal.setSupplier(status::appliedIndex);

@@ -36,7 +36,7 @@ public final class SelfPromotion {
 
     public SelfPromotion(Replacements.Parts parts) {
         this.parts = parts;
-        this.self = parts.cluster().identity().memberId();
+        this.self = parts.cluster().localId();
     }
 
     /** Begins an attempt if one is due and none is under way. */

@@ -79,6 +79,12 @@ public final class Watchdog implements Duty {
         return stall;
     }
 
+    /** How long a loop has been stalled; 0 if none is. Any thread. */
+    public long stalledNanos() {
+        Stall current = stall();
+        return current == null ? 0 : current.duration().toNanos();
+    }
+
     @Override
     public long nextDeadlineNanos() {
         return nextNanos;

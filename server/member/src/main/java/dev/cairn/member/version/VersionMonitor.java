@@ -93,7 +93,7 @@ public final class VersionMonitor implements Duty {
     }
 
     private int decide(Cluster.View now) {
-        if (!leads() || !busy.compareAndSet(false, true)) {
+        if (!status.isLeader() || !busy.compareAndSet(false, true)) {
             return 0;
         }
         versions.oldest(now, oldest -> decide(now, oldest));
@@ -102,7 +102,7 @@ public final class VersionMonitor implements Duty {
 
     private void decide(Cluster.View now, @Nullable ServerVersion oldest) {
         ServerVersion next = decision(now, oldest);
-        if (next == null || !leads()) {
+        if (next == null || !status.isLeader()) {
             busy.set(false);
             return;
         }
@@ -156,7 +156,7 @@ public final class VersionMonitor implements Duty {
 
     private int endDowngrade(Cluster.View now) {
         String target = now.downgradeTarget();
-        if (target == null || !leads() || !busy.compareAndSet(false, true)) {
+        if (target == null || !status.isLeader() || !busy.compareAndSet(false, true)) {
             return 0;
         }
         versions.oldest(now, oldest -> endDowngrade(target, oldest));
@@ -180,10 +180,6 @@ public final class VersionMonitor implements Duty {
         DowngradeInfoSetRequest set =
                 DowngradeInfoSetRequest.newBuilder().setEnabled(false).build();
         propose(InternalRaftRequest.newBuilder().setDowngradeInfoSet(set), "failed to cancel downgrade");
-    }
-
-    private boolean leads() {
-        return status.leader() == cluster.identity().memberId();
     }
 
     private void propose(InternalRaftRequest.Builder request, String failure) {

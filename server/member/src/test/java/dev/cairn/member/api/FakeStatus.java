@@ -1,6 +1,6 @@
 package dev.cairn.member.api;
 
-/** A status that the test sets. Thread-safe. */
+/** The status of member 1, which the test sets. Thread-safe. */
 public final class FakeStatus implements MemberStatus {
     public volatile long leader = 1;
     public volatile long term = 1;
@@ -11,6 +11,11 @@ public final class FakeStatus implements MemberStatus {
     @Override
     public long leader() {
         return leader;
+    }
+
+    @Override
+    public boolean isLeader() {
+        return leader == 1;
     }
 
     @Override

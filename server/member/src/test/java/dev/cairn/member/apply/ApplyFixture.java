@@ -80,7 +80,7 @@ final class ApplyFixture implements AutoCloseable {
             }
         };
         RaftControl control = new RaftControl(
-                new RequestIds(1, 0), new StatusBoard(() -> index, () -> 0), 1000, () -> {}, () -> {}, () -> 0);
+                new RequestIds(1, 0), new StatusBoard(1, () -> index, () -> 0), 1000, () -> {}, () -> {}, () -> 0);
         Completion<MessageLite> proposer = Completion.of(this::receive, this::receive);
         applier = new Applier(
                 store,

@@ -72,7 +72,7 @@ class AttachingTest {
         store.setLeases(lessor);
         RaftControl control = new RaftControl(
                 new RequestIds(1, 0),
-                new StatusBoard(() -> 0, NanoClock.SYSTEM),
+                new StatusBoard(1, () -> 0, NanoClock.SYSTEM),
                 1000,
                 () -> {},
                 () -> {},

@@ -108,7 +108,7 @@ public final class MemberLoops {
 
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, setup.nowNanos);
         store.setLeases(lessor);
-        status = new StatusBoard(appliedIndex::get, setup.clock);
+        status = new StatusBoard(ID, appliedIndex::get, setup.clock);
         RequestIds ids = new RequestIds(ID, 0);
         proposals = new Proposals(
                 ids,

@@ -22,7 +22,7 @@ class ReadIndexQueueTest {
     private static final long TIMEOUT_MILLIS = 7000;
     private static final int QUEUED_MAX = 20_000;
 
-    private final StatusBoard status = new StatusBoard(() -> 0, NanoClock.SYSTEM);
+    private final StatusBoard status = new StatusBoard(1, () -> 0, NanoClock.SYSTEM);
     private final List<Long> granted = new ArrayList<>();
     private final List<EtcdError> errors = new ArrayList<>();
     private int wakes;

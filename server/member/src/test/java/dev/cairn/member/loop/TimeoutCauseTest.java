@@ -16,7 +16,7 @@ class TimeoutCauseTest {
     private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(2 * ELECTION_MILLIS);
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    private final StatusBoard status = new StatusBoard(() -> 0, NanoClock.SYSTEM);
+    private final StatusBoard status = new StatusBoard(1, () -> 0, NanoClock.SYSTEM);
     private boolean connected = true;
     private final TimeoutCause cause = new TimeoutCause(status, ELECTION_MILLIS, since -> connected);
 

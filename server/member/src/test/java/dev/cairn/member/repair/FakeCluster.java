@@ -192,6 +192,11 @@ final class FakeCluster implements RaftGroup, PeerActivity, MemberStatus, Replac
     }
 
     @Override
+    public boolean isLeader() {
+        return leader() == cluster.localId();
+    }
+
+    @Override
     public long leader() {
         return 1;
     }

@@ -52,7 +52,9 @@ final class StatsHandlers {
         add(
                 router,
                 "leader",
-                () -> leads() ? HttpResponse.json(200, leader()) : Replies.refusal(403, "not current leader"));
+                () -> status.isLeader()
+                        ? HttpResponse.json(200, leader())
+                        : Replies.refusal(403, "not current leader"));
     }
 
     private static void add(Router router, String page, Supplier<HttpResponse> response) {
@@ -62,10 +64,6 @@ final class StatsHandlers {
         });
     }
 
-    private boolean leads() {
-        return status.leader() == cluster.identity().memberId();
-    }
-
     private String self() {
         long now = System.nanoTime();
         long leader = status.leader();
@@ -73,9 +71,8 @@ final class StatsHandlers {
         Duration uptime = Duration.ofNanos(now - (status.hasHadLeader() ? status.leaderSinceNanos() : startedNanos));
         Instant since = status.hasHadLeader() ? clock.instant().minus(uptime) : started;
         JsonWriter json = new JsonWriter().beginObject();
-        json.field("name", name)
-                .field("id", MemberIdentity.hex(cluster.identity().memberId()));
-        json.field("state", leads() ? "StateLeader" : "StateFollower").field("startTime", time(started));
+        json.field("name", name).field("id", MemberIdentity.hex(cluster.localId()));
+        json.field("state", status.isLeader() ? "StateLeader" : "StateFollower").field("startTime", time(started));
         json.name("leaderInfo").beginObject();
         json.field("leader", leader == 0 ? "" : MemberIdentity.hex(leader));
         json.field("uptime", GoDuration.format(uptime));
@@ -94,7 +91,7 @@ final class StatsHandlers {
     }
 
     private String leader() {
-        long self = cluster.identity().memberId();
+        long self = cluster.localId();
         JsonWriter json = new JsonWriter().beginObject().field("leader", MemberIdentity.hex(self));
         json.name("followers").beginObject();
         cluster.view().members().stream()

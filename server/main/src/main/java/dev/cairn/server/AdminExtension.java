@@ -3,6 +3,8 @@ package dev.cairn.server;
 import dev.cairn.admin.accounting.PrefixMonitor;
 import dev.cairn.admin.accounting.QuotaResumption;
 import dev.cairn.admin.audit.AuditLog;
+import dev.cairn.admin.diagnosis.ClientTable;
+import dev.cairn.admin.diagnosis.DiagnosisText;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
 import dev.cairn.admin.diagnosis.SelfObserver;
 import dev.cairn.admin.diagnosis.Timeline;
@@ -10,12 +12,19 @@ import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
 import dev.cairn.config.Release;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.files.FileFailures;
 import dev.cairn.member.MemberCore;
+import dev.cairn.member.Replication;
+import dev.cairn.member.StateMachine;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.api.StartException;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.thread.Watchdog;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdVersion;
+import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.cairnpb.MemberReport;
 import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.proto.cairnpb.Sample;
@@ -28,6 +37,10 @@ import dev.cairn.telemetry.metrics.BackupMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.metrics.UploadMetrics;
 import dev.cairn.threads.ThreadOwner;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.Router;
+import io.grpc.ServerServiceDefinition;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -41,19 +54,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Connects accounting, audit and reports with a member. Created and closed by one thread; its parts are thread-safe.
  */
-final class Administration implements AutoCloseable {
+final class AdminExtension implements Extension {
     private static final int QUEUED_READS_MAX = 64;
     private static final int AUTHORS_MAX = 1000;
     private static final long RESUMPTION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    final AuditLog audit;
-    final PeerReports reports;
-    final AdminService service;
-    final QuotaResumption quotas;
-    final SelfObserver observer;
-    final DiagnosisCalls diagnosis;
-
-    private final MemberCore core;
+    private final AuditLog audit;
+    private final PeerReports reports;
+    private final AdminService service;
+    private final QuotaResumption quotas;
+    private final SelfObserver observer;
+    private final DiagnosisCalls diagnosis;
+    private final Replication replication;
+    private final StateMachine stateMachine;
     private final Metrics metrics;
     private final Timeline timeline;
     private final HostVitals host;
@@ -65,7 +78,7 @@ final class Administration implements AutoCloseable {
     private final ExecutorService scans;
 
     /** @param audit closed with this object */
-    Administration(
+    AdminExtension(
             ServerConfig config,
             MemberCore core,
             PeerLinks peers,
@@ -73,42 +86,85 @@ final class Administration implements AutoCloseable {
             AuditLog audit,
             Supplier<Watchdog.@Nullable Stall> stall,
             ThreadOwner threads) {
-        this.core = core;
+        replication = core.replication();
+        stateMachine = core.stateMachine();
+        Access access = core.accessControl().access();
+        MvccStore store = stateMachine.store();
         this.metrics = metrics;
         this.audit = audit;
         pages = threads.newPool("etcd-browse", 1, QUEUED_READS_MAX);
         scans = threads.newPool("etcd-usage", 1, QUEUED_READS_MAX);
+        QueueMetrics queues = new QueueMetrics(metrics.cairn);
+        queues.register("etcd-browse", pages);
+        queues.register("etcd-usage", scans);
         observer = new SelfObserver(config, core, metrics, stall, peers.traffic()::handOvers);
         timeline = observer.timeline();
         host = new HostVitals(config, pages);
         backupIntervalSeconds =
                 config.backups().map(each -> each.interval().toSeconds()).orElse(0L);
-        monitor = new PrefixMonitor(
-                core.stateMachine().store(),
-                config.accountingPrefixes(),
-                core.accessControl().access()::isOn,
-                metrics.prefixes,
-                scans);
-        reports = new PeerReports(core.replication().cluster(), peers.client(), this::reportWithParts);
+        monitor = new PrefixMonitor(store, config.accountingPrefixes(), access::isOn, metrics.prefixes, scans);
+        reports = new PeerReports(replication.cluster(), peers.client(), this::reportWithParts);
         quotas = new QuotaResumption(
-                core.stateMachine().store().quotas(),
-                core.replication().cluster(),
-                core.replication()::isLeader,
+                store.quotas(),
+                replication.cluster(),
+                replication.status()::isLeader,
                 peers::resumesQuotas,
-                core.replication().reads(),
-                core.replication().internalProposer());
+                replication.reads(),
+                replication.internalProposer());
         var local = new AdminService.Local(
-                core.replication().cluster().identity().memberId(),
+                replication.memberId(),
                 config.name(),
-                core.stateMachine().store(),
-                core.replication().status(),
-                core.replication().internalProposer(),
-                core.accessControl().access());
-        diagnosis = new DiagnosisCalls(local.id(), local.access(), reports, new LargestPrefixes(local.store(), scans));
+                store,
+                replication.status(),
+                replication.internalProposer(),
+                access);
+        diagnosis = new DiagnosisCalls(local.id(), access, reports, new LargestPrefixes(store, scans));
         service = new AdminService(local, reports, audit.recent(), timeline, diagnosis, pages, scans);
     }
 
-    List<Duty> duties(long nowNanos) {
+    /** See {@link QuotaResumption#await}. */
+    CompletableFuture<Void> awaitQuotas() {
+        return quotas.await();
+    }
+
+    static AuditLog openAudit(ServerConfig config, Metrics metrics, ThreadOwner threads) throws StartException {
+        try {
+            return new AuditLog(config.audit(), config.memberDir(), metrics.cairn, threads.newPool("etcd-audit", 1));
+        } catch (IOException e) {
+            throw new StartException("cannot open --audit-log: " + FileFailures.text(e), e);
+        }
+    }
+
+    ClientTable clients() {
+        return observer.clients();
+    }
+
+    @Override
+    public List<ServerServiceDefinition> services() {
+        return List.of(service.bindService());
+    }
+
+    @Override
+    public void addMetricsRoutes(Router router) {
+        router.get(
+                "/diagnosis",
+                request -> diagnosis
+                        .diagnose(Diagnosis.Detail.PUBLIC)
+                        .thenApply(found -> HttpResponse.plain(200, DiagnosisText.of(found))));
+    }
+
+    @Override
+    public void addPeerRoutes(Router router) {
+        reports.addTo(router);
+    }
+
+    @Override
+    public List<Duty> watchdogDuties() {
+        return List.of(observer.pulse());
+    }
+
+    @Override
+    public List<Duty> duties(long nowNanos) {
         List<Duty> duties = new ArrayList<>(observer.duties(nowNanos));
         duties.add(PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork));
         duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor));
@@ -125,11 +181,6 @@ final class Administration implements AutoCloseable {
         }
     }
 
-    void register(QueueMetrics queueMetrics) {
-        queueMetrics.register("etcd-browse", pages);
-        queueMetrics.register("etcd-usage", scans);
-    }
-
     private CompletionStage<MemberReport> reportWithParts(ReportRequest request) {
         CompletableFuture<Vitals> measured = request.getVitals()
                 ? host.get()
@@ -143,19 +194,19 @@ final class Administration implements AutoCloseable {
 
     private MemberReport report(ReportRequest request) {
         MemberReport.Builder report = MemberReport.newBuilder()
-                .setId(core.replication().cluster().identity().memberId())
+                .setId(replication.memberId())
                 .setRelease(Release.ownVersion())
                 .setVersion(EtcdVersion.SERVER)
                 .setExtendedQuotas(true)
-                .setAppliedIndex(core.replication().status().appliedIndex())
-                .setDbBytes(core.stateMachine().store().totalSize())
-                .setDbBytesInUse(core.stateMachine().store().sizeInUse())
-                .setDbQuotaBytes(core.stateMachine().quota().limitBytes());
+                .setAppliedIndex(replication.status().appliedIndex())
+                .setDbBytes(stateMachine.store().totalSize())
+                .setDbBytesInUse(stateMachine.store().sizeInUse())
+                .setDbQuotaBytes(stateMachine.quota().limitBytes());
         timeline.samples().stream()
                 .mapToLong(Sample::getSyncMicros)
                 .filter(micros -> micros > 0)
                 .forEachOrdered(report::setSyncMicros);
-        for (AlarmMember alarm : core.stateMachine().alarms().list(AlarmType.NONE)) {
+        for (AlarmMember alarm : stateMachine.alarms().list(AlarmType.NONE)) {
             report.addAlarms(alarm.getAlarm() + " of member " + Long.toHexString(alarm.getMemberID()));
         }
         request.getAuthorRevisionsList().stream()
