@@ -1,5 +1,6 @@
 package dev.cairn.member.loop;
 
+import dev.cairn.config.ServerConfig;
 import dev.cairn.raft.message.Message;
 
 /**
@@ -12,9 +13,22 @@ public record HeapShare(long heapBytes) {
 
     static final int ENTRY_BYTES = 96;
 
+    /**
+     * The newest entries serve only a follower that is behind when the leader changes. A few seconds of writes are
+     * enough for that, and 5000 pods would take 60 MB on every member.
+     */
+    private static final long NEWEST_BYTES_MAX = 16L << 20;
+
     /** The limit for one queue: an eighth of the heap, at most 256 MiB. */
     long queueBytesMax() {
         return Math.min(256L << 20, heapBytes / 8);
+    }
+
+    /** The limit for the newest applied entries, given their number in {@code --snapshot-catchup-entries}. */
+    public long newestBytesMax(long entries) {
+        return entries > ServerConfig.SNAPSHOT_CATCHUP_ENTRIES_DEFAULT
+                ? queueBytesMax()
+                : Math.min(NEWEST_BYTES_MAX, queueBytesMax() / 2);
     }
 
     /** The limit for log entries that are kept in memory for members that are being sent a snapshot. */

@@ -31,12 +31,6 @@ final class LogRetention {
     /** etcd's default. A lower number asks for a short log, so nothing more is kept for slow followers. */
     private static final long DEFAULT_RETAINED_ENTRIES = ServerConfig.SNAPSHOT_CATCHUP_ENTRIES_DEFAULT;
 
-    /**
-     * The newest entries serve only a follower that is behind when the leader changes. A few seconds of writes are
-     * enough for that, and 5000 pods would take 60 MB on every member.
-     */
-    private static final long NEWEST_BYTES_MAX = 16L << 20;
-
     private final MemoryRaftStorage storage;
     private final long retainedEntries;
     private final long compactEvery;
@@ -113,8 +107,7 @@ final class LogRetention {
         return applied
                 - (retainedEntries > DEFAULT_RETAINED_ENTRIES
                         ? retainedEntries
-                        : storage.countNewest(
-                                applied, retainedEntries, Math.min(NEWEST_BYTES_MAX, heap.queueBytesMax() / 2)));
+                        : storage.countNewest(applied, retainedEntries, heap.newestBytesMax(retainedEntries)));
     }
 
     /** The last index of the slowest follower that the log can still serve; at most the applied one. */

@@ -133,7 +133,7 @@ public final class EtcdExport {
     private static void checkAndRecord(
             Path wal, Path snap, SnapshotMetadata start, AppliedState applied, Cluster.View members)
             throws IOException, StartException {
-        LogTail tail = new LogTail(start, applied, 0);
+        LogTail tail = new LogTail(start, applied);
         try (WalReader reader = WalReader.openForAppend(wal, start.index(), start.term())) {
             WalContents log = reader.read(tail);
             if (applied.index() < start.index() || applied.index() > log.lastIndex()) {

@@ -17,26 +17,31 @@ import java.util.List;
  * entries, for followers that lag slightly. Filled in log order by one thread.
  */
 public final class LogTail implements EntrySink {
-    /** The most bytes of applied entries to keep, as in a running member. */
-    private static final long RETAINED_BYTES_MAX = 256L << 20;
-
     private final AppliedState applied;
     private final long retained;
+    private final long bytesMax;
     private final ArrayDeque<Entry> entries = new ArrayDeque<>();
     private final SnapshotMetadata start;
     private SnapshotMetadata before;
     private long bytes;
     private long founder;
 
+    /** Keeps no applied entries. */
+    public LogTail(SnapshotMetadata start, AppliedState applied) {
+        this(start, applied, 0, 0);
+    }
+
     /**
      * @param start the snapshot after which the log is read
      * @param retained how many applied entries to keep
+     * @param bytesMax applied entries are dropped while all entries together are larger
      */
-    public LogTail(SnapshotMetadata start, AppliedState applied, long retained) {
+    public LogTail(SnapshotMetadata start, AppliedState applied, long retained, long bytesMax) {
         this.start = start;
         this.before = start;
         this.applied = applied;
         this.retained = retained;
+        this.bytesMax = bytesMax;
     }
 
     @Override
@@ -76,7 +81,7 @@ public final class LogTail implements EntrySink {
         Entry first = entries.peekFirst();
         return first != null
                 && first.index() <= applied.index()
-                && (first.index() + retained <= applied.index() || bytes > RETAINED_BYTES_MAX);
+                && (first.index() + retained <= applied.index() || bytes > bytesMax);
     }
 
     /** The ID of a member of the cluster at the start of the log; 0 if the log names none. */

@@ -135,7 +135,7 @@ public final class Examination {
     /** Reads the log also if the store is damaged, because its end tells what is lost with the directory. */
     private @Nullable Log log(SnapshotMetadata start, @Nullable Content content) throws IOException {
         long applied = content == null ? Long.MAX_VALUE : content.applied().index();
-        LogTail tail = new LogTail(start, new AppliedState(applied, 0, ByteString.EMPTY), 0);
+        LogTail tail = new LogTail(start, new AppliedState(applied, 0, ByteString.EMPTY));
         EntryDigests entries = new EntryDigests(start.index());
         WalContents log;
         try (WalReader reader = WalReader.open(member.wal(), start.index(), start.term())) {

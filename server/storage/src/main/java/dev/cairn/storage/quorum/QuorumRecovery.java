@@ -95,7 +95,7 @@ public final class QuorumRecovery {
             FailPoint.RECOVER_BEFORE_REPLAY.hit();
             if (survivor.log() != null) {
                 SnapshotMetadata start = WalReader.newestSnapshot(member.wal()).orElse(SnapshotMetadata.EMPTY);
-                LogTail tail = new LogTail(start, store.appliedState(), 0);
+                LogTail tail = new LogTail(start, store.appliedState());
                 try (WalReader reader = WalReader.open(member.wal(), start.index(), start.term())) {
                     reader.read(tail);
                 }

@@ -5,6 +5,7 @@ import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.RemovedMemberException;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.loop.HeapShare;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.Member;
@@ -150,8 +151,9 @@ public final class Recovery {
 
     /** Reads the log to its end. Cuts off a last write that a crash has torn. */
     private ReadLog readRepairing(SnapshotMetadata start, AppliedState applied, long retained) throws IOException {
+        long bytesMax = new HeapShare(config.heapBytes()).newestBytesMax(retained);
         try {
-            return read(start, new LogTail(start, applied, retained));
+            return read(start, new LogTail(start, applied, retained, bytesMax));
         } catch (WalException.Torn e) {
             LOG.atWarn()
                     .setMessage("repairing the write-ahead log; its last write is incomplete")
@@ -159,7 +161,7 @@ public final class Recovery {
                     .addKeyValue("offset", e.offset())
                     .log();
             WalRepair.repair(wal);
-            return read(start, new LogTail(start, applied, retained));
+            return read(start, new LogTail(start, applied, retained, bytesMax));
         }
     }
 

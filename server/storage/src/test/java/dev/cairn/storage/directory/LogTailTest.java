@@ -3,6 +3,7 @@ package dev.cairn.storage.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.member.loop.HeapShare;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.StorageException;
@@ -11,10 +12,13 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.SnapshotMetadata;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Goal: the core starts with all unapplied entries, and with the newest applied ones for slow followers. */
 class LogTailTest {
     private static final ConfState MEMBERS = ConfState.ofVoters(1, 2, 3);
+    private static final long HEAP_BYTES = 64 << 20;
 
     @Test
     void shouldDropAppliedEntriesWithoutFollowers() throws StorageException {
@@ -45,6 +49,19 @@ class LogTailTest {
         // The configuration is that of the applied index.
         assertThat(storage.snapshot().metadata().index()).isEqualTo(10);
         assertThat(storage.initialState().confState()).isEqualTo(MEMBERS);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100, 5000, 97", "100, 10000, 93", "80, 5000, 81"})
+    void shouldKeepOnlyAppliedEntriesThatFitTheHeap(long applied, long retained, long first) {
+        LogTail tail = tail(applied, retained, SnapshotMetadata.EMPTY);
+        ByteString data = ByteString.copyFrom(new byte[1 << 20]);
+        for (int i = 1; i <= 100; i++) {
+            tail.entry(new Entry(1, i, EntryType.NORMAL, data));
+        }
+
+        assertThat(tail.storage(MEMBERS).firstIndex()).isEqualTo(first);
+        assertThat(tail.unapplied()).isEqualTo(100 - applied);
     }
 
     @Test
@@ -110,7 +127,11 @@ class LogTailTest {
     }
 
     private static LogTail tail(long applied, long retained, SnapshotMetadata start) {
-        return new LogTail(start, new AppliedState(applied, 1, ByteString.EMPTY), retained);
+        return new LogTail(
+                start,
+                new AppliedState(applied, 1, ByteString.EMPTY),
+                retained,
+                new HeapShare(HEAP_BYTES).newestBytesMax(retained));
     }
 
     private static Entry entry(long term, long index) {
