@@ -114,12 +114,15 @@ run_training() {
 
 record_cache() {
     if [ "$java_version" -lt 25 ]; then
-        run_training -XX:ArchiveClassesAtExit="$work/cache" dev.cairn.server.TrainingRun "$work"
+        run_training -XX:TieredStopAtLevel=1 -XX:ArchiveClassesAtExit="$work/cache" dev.cairn.server.TrainingRun "$work"
         return
     fi
     # In one step, the first JVM would start the second and stay in memory. Machine code is left out, because an image
     # runs on other processors than the one that built it.
-    run_training -XX:AOTMode=record -XX:AOTConfiguration="$work/record" dev.cairn.server.TrainingRun "$work" &&
+    # The run collects no profiles, and compiles only what it calls often: see docs/decisions/0034-warm-up.md.
+    run_training -XX:TieredStopAtLevel=2 -XX:Tier3InvocationThreshold=500 -XX:Tier3MinInvocationThreshold=250 \
+        -XX:Tier3CompileThreshold=5000 \
+        -XX:AOTMode=record -XX:AOTConfiguration="$work/record" dev.cairn.server.TrainingRun "$work" &&
         run_training -XX:AOTMode=create -XX:AOTConfiguration="$work/record" -XX:AOTCacheOutput="$work/cache" \
             -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching
 }

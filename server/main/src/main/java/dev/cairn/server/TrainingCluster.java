@@ -1,0 +1,120 @@
+package dev.cairn.server;
+
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.tls.TrainingCertificates;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The part of {@link TrainingRun} that is like production: three members with mutual TLS get Kubernetes' load, and one
+ * of them restarts and catches up. From JDK 25 on, the class cache records which methods were compiled meanwhile. Used
+ * by one thread.
+ */
+final class TrainingCluster {
+    /** For each of three clients. Enough that the methods on the path of an update are compiled. */
+    private static final int UPDATES = 300;
+
+    private static final int START_SECONDS_MAX = 60;
+
+    private final Path directory;
+    private final TrainingCertificates files;
+    private final EventLoops loops;
+    private final List<String> peerUrls = List.of(freeUrl(), freeUrl(), freeUrl());
+
+    TrainingCluster(Path directory, TrainingCertificates files, EventLoops loops) throws IOException {
+        this.directory = directory;
+        this.files = files;
+        this.loops = loops;
+    }
+
+    /** After a failure, members may run until the process exits. */
+    void run() throws Exception {
+        List<ListeningMember> members = new ArrayList<>();
+        // In parallel, because founders wait for each other.
+        for (Future<ListeningMember> founder : List.of(start(0), start(1), start(2))) {
+            members.add(founder.get());
+        }
+        load(members.get(0), "/founded");
+        members.get(2).stop();
+        load(members.get(1), "/stopped");
+        members.set(2, start(2).get());
+        load(members.get(2), "/restarted");
+        for (ListeningMember member : members) {
+            member.disconnect();
+            member.server().close();
+        }
+    }
+
+    private Future<ListeningMember> start(int index) {
+        List<String> flags = new ArrayList<>(List.of(
+                "--name=m" + index,
+                "--data-dir=" + directory.resolve("m" + index),
+                "--listen-client-urls=https://127.0.0.1:0",
+                "--advertise-client-urls=https://127.0.0.1:0",
+                "--listen-peer-urls=" + peerUrls.get(index),
+                "--initial-advertise-peer-urls=" + peerUrls.get(index),
+                "--initial-cluster=m0=%s,m1=%s,m2=%s".formatted(peerUrls.toArray()),
+                // The disk may be that of a member that serves.
+                "--unsafe-no-fsync"));
+        for (String prefix : List.of("--", "--peer-")) {
+            flags.add(prefix + "client-cert-auth");
+            flags.add(prefix + "trusted-ca-file=" + files.authority());
+            flags.add(prefix + "cert-file=" + files.certificate());
+            flags.add(prefix + "key-file=" + files.key());
+        }
+        FutureTask<ListeningMember> started = new FutureTask<>(() -> serve(flags, loops));
+        new Thread(started).start();
+        return started;
+    }
+
+    /** Starts a member, and returns when it serves clients. */
+    static ListeningMember serve(List<String> flags, EventLoops loops) throws Exception {
+        ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
+        MemberHost host = MemberHost.ofProcess(config, loops, TrainingRun::fail);
+        ListeningMember member = ListeningMember.start(config, new Metrics(), host);
+        member.servePeers();
+        member.server().published().get(START_SECONDS_MAX, TimeUnit.SECONDS);
+        member.serveClients();
+        return member;
+    }
+
+    private void load(ListeningMember member, String prefix) throws Exception {
+        ManagedChannel channel = NettyChannelBuilder.forAddress(
+                        member.clientAddresses().get(0))
+                .sslContext(GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+                        .trustManager(files.authority().toFile())
+                        .keyManager(files.certificate().toFile(), files.key().toFile())
+                        .build())
+                .overrideAuthority("127.0.0.1")
+                .build();
+        try {
+            TrainingLoad.send(channel, prefix, UPDATES);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /** The port may be taken before it is used. The cache then lacks this part of the run. */
+    private static String freeUrl() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return "https://127.0.0.1:" + socket.getLocalPort();
+        }
+    }
+}
