@@ -120,11 +120,21 @@ final class HttpDuel implements AutoCloseable {
     Response request(String method, String path, String body, String... headers) {
         Response expected = send(real, method, path, body, headers);
         Response actual = send(ours, method, path, body, headers);
-        note(method + " " + path + " " + shortened(body) + " " + List.of(headers), actual, expected);
+        Response comparable = isSameSyntaxError(actual.body(), expected.body())
+                ? new Response(actual.status(), actual.headers(), expected.body())
+                : actual;
+        note(method + " " + path + " " + shortened(body) + " " + List.of(headers), comparable, expected);
         if (expected.status() != 404 && expected.status() != 501) {
             paths.add(path);
         }
         return expected;
+    }
+
+    /** Whether both parsers refuse a body that is no JSON object. They describe that in different words. */
+    private static boolean isSameSyntaxError(String ours, String real) {
+        String error = "\\{\"code\":3,\"message\":\"(%s).*";
+        return ours.matches(error.formatted("malformed JSON|unexpected EOF|exceeded max depth"))
+                && real.matches(error.formatted("invalid character|unexpected EOF|proto: "));
     }
 
     /** Compares our response to HEAD with etcd's to GET, without the body: etcd refuses HEAD for most pages. */
@@ -312,6 +322,8 @@ final class HttpDuel implements AutoCloseable {
     static String masked(String body) {
         // The library of the real etcd randomly uses one of two space characters here, depending on its build.
         String text = body.replace("proto:\u00a0", "proto: ");
+        // etcd locates an invalid field by line and column, and our server by its path.
+        text = text.replaceFirst("(proto: (?:syntax error )?)\\([^)]*\\)", "$1(place)");
         if (!text.startsWith("{")) {
             return text;
         }
@@ -325,6 +337,12 @@ final class HttpDuel implements AutoCloseable {
     private static JsonElement mask(String name, JsonElement value) {
         if (MASKED.contains(name) || name.equals("leader") && value.isJsonPrimitive()) {
             return new JsonPrimitive("masked");
+        }
+        if (name.equals("message") && value.getAsString().matches("(?s)proto: .*(field \\w+:|token) \".*")) {
+            // etcd repeats an invalid string with the client's escapes, and our server with its own.
+            String message = value.getAsString();
+            int quote = message.indexOf('"');
+            return new JsonPrimitive(message.substring(0, quote) + JsonParser.parseString(message.substring(quote)));
         }
         if (value instanceof JsonObject object) {
             // Sorted by name, since neither the order nor white space is significant.

@@ -29,7 +29,7 @@ public record LogRotation(int megabytesMax, int daysMax, int backupsMax, boolean
         backupsMax = Math.max(0, backupsMax);
     }
 
-    /** @throws ConfigException with etcd's message */
+    /** @throws ConfigException with etcd's message, except for the details of a syntax error */
     static LogRotation parse(String json) throws ConfigException {
         Object document;
         try {

@@ -1,64 +1,14 @@
 package dev.cairn.gotext;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-
-/** Formats bytes and strings like Go does in its messages. Stateless. */
+/** Formats strings like Go does in its messages. Stateless. */
 public final class GoText {
-    private static final int CHARACTER_BYTES_MAX = 4;
-
     private GoText() {}
-
-    /** Returns one byte in single quotes, as the character with that number. */
-    public static String character(byte value) {
-        int c = value & 0xff;
-        return switch (c) {
-            case '\'' -> "'\\''";
-            case '"' -> "'\"'";
-            default -> "'" + escaped(c) + "'";
-        };
-    }
 
     /** Returns the text in double quotes, with escapes for quotes, backslashes and control characters. */
     public static String quote(String text) {
         StringBuilder quoted = new StringBuilder(text.length() + 2).append('"');
         text.codePoints().forEach(c -> quoted.append(escaped(c)));
         return quoted.append('"').toString();
-    }
-
-    /** Returns bytes as a string in double quotes. Bytes that are not UTF-8 are shown as numbers. */
-    public static String quote(byte[] bytes) {
-        StringBuilder quoted = new StringBuilder(bytes.length + 2).append('"');
-        for (int at = 0; at < bytes.length; ) {
-            int length = 1;
-            while (length <= CHARACTER_BYTES_MAX && !isCharacter(bytes, at, length)) {
-                length++;
-            }
-            if (length > CHARACTER_BYTES_MAX) {
-                quoted.append(String.format("\\x%02x", bytes[at]));
-                at++;
-            } else {
-                int c = new String(bytes, at, length, StandardCharsets.UTF_8).codePointAt(0);
-                quoted.append(escaped(c));
-                at += length;
-            }
-        }
-        return quoted.append('"').toString();
-    }
-
-    private static boolean isCharacter(byte[] bytes, int at, int length) {
-        if (at + length > bytes.length) {
-            return false;
-        }
-        try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes, at, length))
-                    .hasRemaining();
-        } catch (CharacterCodingException e) {
-            return false;
-        }
     }
 
     private static String escaped(int c) {

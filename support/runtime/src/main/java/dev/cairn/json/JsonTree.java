@@ -1,6 +1,7 @@
 package dev.cairn.json;
 
-import java.nio.charset.StandardCharsets;
+import com.google.gson.stream.JsonReader;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -8,10 +9,7 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a JSON text into maps, lists, texts, booleans, nulls and {@link Numeral}s. Errors have the messages of Go's
- * library, as in etcd. Stateless.
- */
+/** Reads a JSON text into maps, lists, texts, booleans, nulls and {@link Numeral}s. Stateless. */
 public final class JsonTree {
     /** Bounds the recursion. */
     private static final int NESTING_MAX = 100;
@@ -21,10 +19,13 @@ public final class JsonTree {
 
     private JsonTree() {}
 
-    /** @param error creates the exception, with Go's message, when the text is not exactly one JSON value */
+    /** @param error creates the exception when the text is not exactly one JSON value */
     public static <E extends Exception> @Nullable Object parse(String text, Function<String, E> error) throws E {
-        byte[] value = JsonValues.only(text.getBytes(StandardCharsets.UTF_8), error);
-        return value(JsonTokens.lenient(value, error), 0, error);
+        try {
+            return value(JsonSyntax.checkedReader(text, NESTING_MAX, string -> true));
+        } catch (IOException e) {
+            throw error.apply(String.valueOf(e.getMessage()));
+        }
     }
 
     /** The type of a value other than null, as Go's messages name it. */
@@ -41,44 +42,37 @@ public final class JsonTree {
         return value instanceof List ? "array" : "object";
     }
 
-    /** @param depth the number of objects and arrays around the value */
-    private static <E extends Exception> @Nullable Object value(
-            JsonTokens<E> tokens, int depth, Function<String, E> error) throws E {
-        return switch (tokens.read()) {
-            case OBJECT_OPEN -> object(tokens, deeper(depth, error), error);
-            case ARRAY_OPEN -> array(tokens, deeper(depth, error), error);
-            case TEXT -> tokens.text();
-            case NUMBER -> new Numeral(tokens.raw());
-            case TRUE -> Boolean.TRUE;
-            case FALSE -> Boolean.FALSE;
-            default -> null;
+    private static @Nullable Object value(JsonReader json) throws IOException {
+        return switch (json.peek()) {
+            case BEGIN_OBJECT -> object(json);
+            case BEGIN_ARRAY -> array(json);
+            case STRING -> json.nextString();
+            case NUMBER -> new Numeral(json.nextString());
+            case BOOLEAN -> json.nextBoolean();
+            default -> {
+                json.nextNull();
+                yield null;
+            }
         };
     }
 
-    private static <E extends Exception> int deeper(int depth, Function<String, E> error) throws E {
-        if (depth == NESTING_MAX) {
-            throw error.apply("exceeded max depth");
-        }
-        return depth + 1;
-    }
-
-    private static <E extends Exception> Map<String, @Nullable Object> object(
-            JsonTokens<E> tokens, int depth, Function<String, E> error) throws E {
+    private static Map<String, @Nullable Object> object(JsonReader json) throws IOException {
         Map<String, @Nullable Object> members = new LinkedHashMap<>();
-        while (tokens.read() != JsonTokens.Kind.OBJECT_CLOSE) {
-            String name = tokens.text();
-            members.put(name, value(tokens, depth, error));
+        json.beginObject();
+        while (json.hasNext()) {
+            members.put(json.nextName(), value(json));
         }
+        json.endObject();
         return members;
     }
 
-    private static <E extends Exception> List<@Nullable Object> array(
-            JsonTokens<E> tokens, int depth, Function<String, E> error) throws E {
+    private static List<@Nullable Object> array(JsonReader json) throws IOException {
         List<@Nullable Object> elements = new ArrayList<>();
-        while (tokens.peek() != JsonTokens.Kind.ARRAY_CLOSE) {
-            elements.add(value(tokens, depth, error));
+        json.beginArray();
+        while (json.hasNext()) {
+            elements.add(value(json));
         }
-        tokens.read();
+        json.endArray();
         return elements;
     }
 }

@@ -7,28 +7,38 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The error messages were observed on {@code json.Unmarshal} of Go 1.26. */
 class JsonTreeTest {
     private static @Nullable Object parse(String json) throws IOException {
         return JsonTree.parse(json, IOException::new);
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '`',
-            value = {
-                "``|unexpected end of JSON input",
-                "[1|unexpected end of JSON input",
-                "tru|invalid character ' ' in literal true (expecting 'e')",
-                "{\"a\":nul|invalid character ' ' in literal null (expecting 'l')",
-                "-|invalid character ' ' in numeric literal",
-                "1x|invalid character 'x' after top-level value",
+    @ValueSource(strings = {"", "[1", "{\"a\":"})
+    void shouldReportACutOffTextLikeGo(String json) {
+        assertThatThrownBy(() -> parse(json)).hasMessage("unexpected end of JSON input");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "tru",
+                "TRUE",
+                "-",
+                "01",
+                "{}{}",
+                "[1,]",
+                "{a:1}",
+                "'a'",
+                "\"\t\"",
+                "\"\\'\"",
+                "\"\\u12g4\"",
+                "\ufeff1",
+                "1//"
             })
-    void shouldReportACutOffTextLikeGo(String json, String message) {
-        assertThatThrownBy(() -> parse(json)).isInstanceOf(IOException.class).hasMessage(message);
+    void shouldRefuseWhatIsNotJson(String json) {
+        assertThatThrownBy(() -> parse(json)).hasMessageStartingWith("malformed JSON");
     }
 
     @Test

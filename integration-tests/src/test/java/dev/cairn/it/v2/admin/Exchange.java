@@ -61,6 +61,8 @@ record Exchange(String method, String path, String body, String contentType, Str
                 response.statusCode(),
                 headers,
                 normal(server, response.body())
+                        // The parsers describe a syntax error in different words.
+                        .replaceFirst("(invalid character|malformed JSON) [^\"]*", "SYNTAX")
                         // etcd distinguishes lists that have never been written from empty ones; this comparison does
                         // not.
                         .replace(":null", ":[]"));

@@ -1,7 +1,6 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
-import dev.cairn.json.JsonValues;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;
@@ -133,10 +132,11 @@ public final class Gateway implements HttpHandler {
             MethodDescriptor<Q, ?> called, CallHeaders headers, byte[] body, HttpConnection connection) {
         MethodDescriptor<Q, R> method = typed(called);
         StreamingBody arriving = method.getType().clientSendsOneMessage() ? null : connection.body();
-        JsonValues<JsonFormatException> values = arriving == null
-                ? JsonValues.of(body, JsonFormatException::new)
-                : JsonValues.arriving(JsonFormatException::new);
-        JsonRequests<Q> requests = new JsonRequests<>(values, reader, method);
+        JsonRequests<Q> requests = new JsonRequests<>(reader, method);
+        if (arriving == null) {
+            requests.add(body);
+            requests.complete();
+        }
         if (method.getType().clientSendsOneMessage()) {
             try {
                 requests.takeOnly();
@@ -211,7 +211,7 @@ public final class Gateway implements HttpHandler {
     private <Q, R extends Message> WebSocketSession<Q> session(
             MethodDescriptor<Q, ?> called, CallHeaders headers, HttpConnection connection) {
         MethodDescriptor<Q, R> method = typed(called);
-        JsonRequests<Q> requests = new JsonRequests<>(JsonValues.arriving(JsonFormatException::new), reader, method);
+        JsonRequests<Q> requests = new JsonRequests<>(reader, method);
         return new WebSocketSession<>(connection.eventLoop(), requests, method.getType(), valueBytesMax(), session -> {
             GatewayCall<Q, ?> call = open(method, headers, connection, requests, session);
             call.start(headers);

@@ -1,6 +1,6 @@
 package dev.cairn.transport.gateway;
 
-/** Text that is not valid JSON, or does not match the expected message. The exception's message has etcd's wording. */
+/** Text that is not valid JSON, or does not match the expected message. The exception's message is for the client. */
 final class JsonFormatException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -1,7 +1,6 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
-import dev.cairn.json.JsonValues;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import org.jspecify.annotations.Nullable;
@@ -11,17 +10,17 @@ import org.jspecify.annotations.Nullable;
  * ignored. Confined to the event loop of the call.
  */
 final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
-    private final JsonValues<JsonFormatException> values;
+    private final JsonFramer framer = new JsonFramer();
     private final MessageReader reader;
     private final Message prototype;
     private @Nullable Q only;
+    private boolean complete;
     private boolean one;
     private boolean over;
     private boolean starved;
     private Runnable whenTaken = () -> {};
 
-    JsonRequests(JsonValues<JsonFormatException> values, MessageReader reader, MethodDescriptor<Q, ?> method) {
-        this.values = values;
+    JsonRequests(MessageReader reader, MethodDescriptor<Q, ?> method) {
         this.reader = reader;
         if (!(method.getRequestMarshaller() instanceof PrototypeMarshaller<Q> known)
                 || !(known.getMessagePrototype() instanceof Message message)) {
@@ -39,13 +38,13 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     void add(byte[] json) {
         starved = false;
         if (!over && !one) {
-            values.add(json);
+            framer.add(json);
         }
     }
 
     /** No more data will be added. */
     void complete() {
-        values.complete();
+        complete = true;
     }
 
     /** Whether the call is waiting for a request of which only a part has arrived. */
@@ -55,7 +54,7 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
 
     /** Number of bytes that have arrived and have not been read. */
     int held() {
-        return over || one ? 0 : values.held();
+        return over || one ? 0 : framer.held();
     }
 
     /**
@@ -65,8 +64,8 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
      * @return whether the request is available
      */
     boolean takeOnly() throws JsonFormatException {
-        byte[] json = values.next();
-        if (json == null && !values.isComplete()) {
+        byte[] json = framer.next(complete);
+        if (json == null && !complete) {
             starved = true;
             return false;
         }
@@ -87,13 +86,13 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
             return request;
         }
         try {
-            byte[] json = values.next();
+            byte[] json = framer.next(complete);
             if (json != null) {
                 Q request = typed(reader.read(json, prototype));
                 whenTaken.run();
                 return request;
             }
-            over = values.isComplete();
+            over = complete;
             starved = true;
         } catch (JsonFormatException e) {
             over = true;

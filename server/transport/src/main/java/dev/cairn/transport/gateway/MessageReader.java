@@ -1,15 +1,20 @@
 package dev.cairn.transport.gateway;
 
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
-import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Message;
-import dev.cairn.json.JsonTokens;
-import dev.cairn.json.JsonValues;
+import dev.cairn.json.JsonEscapes;
+import dev.cairn.json.JsonSyntax;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Converts JSON to messages by etcd's rules: field names as in the proto files or in camel case; 64-bit numbers as
  * numbers or strings; bytes in either base64 alphabet, with or without padding; enums by name or number; null leaves a
  * field unset; unknown fields and unknown enum names are ignored; duplicate fields are errors. Errors have etcd's
- * messages, with line and column. Protobuf's own JSON parser supports neither these positions nor these rules.
- * Thread-safe.
+ * messages, with a path in place of line and column. Protobuf's {@code JsonFormat} would accept requests that etcd
+ * refuses, such as a number for a key. Thread-safe.
  */
 final class MessageReader {
     /**
@@ -35,6 +41,9 @@ final class MessageReader {
      */
     private static final int DEPTH_MAX = 90;
 
+    /** Maximum nesting of objects and arrays, also in unknown fields, as in etcd. */
+    private static final int JSON_DEPTH_MAX = 10_000;
+
     /** Number of digits of the largest 64-bit number. */
     private static final int DIGITS_MAX = 20;
 
@@ -42,27 +51,26 @@ final class MessageReader {
     private static final Pattern NUMBER = Pattern.compile(
             "(-?(?:0|[1-9][0-9]*)(?:\\.[0-9]+)?)(?:([eE][-+]?[0-9]+)|[eE](?=.))?(?![-+._a-zA-Z0-9]).*", Pattern.DOTALL);
 
-    private static final BigInteger INT_64_MIN = BigInteger.valueOf(Long.MIN_VALUE);
-    private static final BigInteger INT_64_MAX = BigInteger.valueOf(Long.MAX_VALUE);
-    private static final BigInteger INT_32_MIN = BigInteger.valueOf(Integer.MIN_VALUE);
-    private static final BigInteger INT_32_MAX = BigInteger.valueOf(Integer.MAX_VALUE);
-    private static final BigInteger UINT_64_MAX =
-            BigInteger.ONE.shiftLeft(Long.SIZE).subtract(BigInteger.ONE);
-    private static final BigInteger UINT_32_MAX =
-            BigInteger.ONE.shiftLeft(Integer.SIZE).subtract(BigInteger.ONE);
-
     private final Map<Descriptor, Map<String, FieldDescriptor>> fieldsByName = new ConcurrentHashMap<>();
 
-    /**
-     * Reads one message.
-     *
-     * @param json one value as returned by {@link JsonValues}
-     */
+    /** Reads one message from one JSON object. */
     @SuppressWarnings("unchecked") // A builder returns the type of its prototype.
     <M extends Message> M read(byte[] json, M prototype) throws JsonFormatException {
-        Conversion conversion = new Conversion(JsonTokens.strict(json, JsonFormatException::new));
         Message.Builder builder = prototype.newBuilderForType();
-        conversion.message(builder, 1);
+        try {
+            String text = StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(json))
+                    .toString();
+            // Only an escape can leave half of a surrogate pair in a string.
+            Predicate<String> validString =
+                    text.contains("\\u") ? StandardCharsets.UTF_8.newEncoder()::canEncode : string -> true;
+            message(JsonSyntax.checkedReader(text, JSON_DEPTH_MAX, validString), builder, 1);
+        } catch (CharacterCodingException e) {
+            throw new JsonFormatException("malformed JSON: invalid UTF-8");
+        } catch (IOException e) {
+            throw new JsonFormatException(String.valueOf(e.getMessage()));
+        }
         return (M) builder.build();
     }
 
@@ -75,131 +83,122 @@ final class MessageReader {
         });
     }
 
-    /** The conversion of one value. */
-    private final class Conversion {
-        private final JsonTokens<JsonFormatException> tokens;
-
-        Conversion(JsonTokens<JsonFormatException> tokens) {
-            this.tokens = tokens;
+    private void message(JsonReader json, Message.Builder builder, int depth) throws IOException {
+        if (depth > DEPTH_MAX) {
+            throw new IOException("proto: exceeded max recursion depth");
         }
-
-        void message(Message.Builder builder, int depth) throws JsonFormatException {
-            if (depth > DEPTH_MAX) {
-                throw new JsonFormatException("proto: exceeded max recursion depth");
+        expect(json, JsonToken.BEGIN_OBJECT);
+        json.beginObject();
+        Map<String, FieldDescriptor> fields = fields(builder.getDescriptorForType());
+        Set<FieldDescriptor> seen = new HashSet<>();
+        Set<OneofDescriptor> chosen = new HashSet<>();
+        while (json.hasNext()) {
+            String name = json.nextName();
+            FieldDescriptor field = fields.get(name);
+            if (field != null && !seen.add(field)) {
+                throw invalid(json, "duplicate field \"" + name + '"');
             }
-            if (tokens.read() != JsonTokens.Kind.OBJECT_OPEN) {
-                throw unexpectedToken();
-            }
-            Map<String, FieldDescriptor> fields = fields(builder.getDescriptorForType());
-            Set<FieldDescriptor> seen = new HashSet<>();
-            Set<OneofDescriptor> chosen = new HashSet<>();
-            while (tokens.read() != JsonTokens.Kind.OBJECT_CLOSE) {
-                FieldDescriptor field = fields.get(tokens.text());
-                if (field == null) {
-                    tokens.skipValue();
-                    continue;
+            if (field == null || json.peek() == JsonToken.NULL) {
+                json.skipValue();
+            } else if (field.isRepeated()) {
+                list(json, builder, field, depth);
+            } else {
+                OneofDescriptor oneof = field.getContainingOneof();
+                if (oneof != null && !chosen.add(oneof)) {
+                    throw invalid(
+                            json, "error parsing \"" + name + "\", oneof " + oneof.getFullName() + " is already set");
                 }
-                if (!seen.add(field)) {
-                    throw mistake("duplicate field " + tokens.raw());
-                }
-                if (tokens.peek() == JsonTokens.Kind.NULL) {
-                    tokens.read();
-                } else if (field.isRepeated()) {
-                    list(builder, field, depth);
-                } else {
-                    OneofDescriptor oneof = field.getContainingOneof();
-                    if (oneof != null && !chosen.add(oneof)) {
-                        throw mistake("error parsing " + tokens.raw() + ", oneof "
-                                + oneof.getContainingType().getFullName() + "." + oneof.getName() + " is already set");
-                    }
-                    Object value = value(builder, field, depth);
-                    if (value != null) {
-                        builder.setField(field, value);
-                    }
-                }
-            }
-        }
-
-        private void list(Message.Builder builder, FieldDescriptor field, int depth) throws JsonFormatException {
-            if (tokens.read() != JsonTokens.Kind.ARRAY_OPEN) {
-                throw unexpectedToken();
-            }
-            while (tokens.peek() != JsonTokens.Kind.ARRAY_CLOSE) {
-                Object value = value(builder, field, depth);
+                Object value = value(json, builder, field, depth);
                 if (value != null) {
-                    builder.addRepeatedField(field, value);
+                    builder.setField(field, value);
                 }
             }
-            tokens.read();
         }
+        json.endObject();
+    }
 
-        /** Returns null if the value is ignored, as for an unknown enum name. */
-        private @Nullable Object value(Message.Builder builder, FieldDescriptor field, int depth)
-                throws JsonFormatException {
-            if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                Message.Builder inner = builder.newBuilderForField(field);
-                message(inner, depth + 1);
-                return inner.build();
+    private void list(JsonReader json, Message.Builder builder, FieldDescriptor field, int depth) throws IOException {
+        expect(json, JsonToken.BEGIN_ARRAY);
+        json.beginArray();
+        while (json.hasNext()) {
+            Object value = value(json, builder, field, depth);
+            if (value != null) {
+                builder.addRepeatedField(field, value);
             }
-            JsonTokens.Kind kind = tokens.read();
-            if (field.getJavaType() == FieldDescriptor.JavaType.ENUM && kind == JsonTokens.Kind.TEXT) {
-                return field.getEnumType().findValueByName(tokens.text());
-            }
-            Object value = scalar(field, kind);
-            if (value == null) {
-                throw mistake("invalid value for " + field.getType().name().toLowerCase(Locale.ROOT) + " field "
-                        + field.getJsonName() + ": " + tokens.raw());
-            }
-            return value;
         }
+        json.endArray();
+    }
 
-        private @Nullable Object scalar(FieldDescriptor field, JsonTokens.Kind kind) {
-            return switch (field.getType()) {
-                case BOOL ->
-                    kind == JsonTokens.Kind.TRUE ? Boolean.TRUE : kind == JsonTokens.Kind.FALSE ? Boolean.FALSE : null;
-                case STRING -> kind == JsonTokens.Kind.TEXT ? tokens.text() : null;
-                case BYTES -> kind == JsonTokens.Kind.TEXT ? bytes(tokens.text()) : null;
-                case INT64, SINT64, SFIXED64 -> longOrNull(integer(kind, INT_64_MIN, INT_64_MAX));
-                case UINT64, FIXED64 -> longOrNull(integer(kind, BigInteger.ZERO, UINT_64_MAX));
-                case INT32, SINT32, SFIXED32 -> intOrNull(integer(kind, INT_32_MIN, INT_32_MAX));
-                case UINT32, FIXED32 -> intOrNull(integer(kind, BigInteger.ZERO, UINT_32_MAX));
-                case ENUM -> {
-                    BigInteger number = kind == JsonTokens.Kind.NUMBER ? integer(kind, INT_32_MIN, INT_32_MAX) : null;
-                    yield number == null ? null : enumValue(field, number.intValue());
-                }
-                default -> throw new IllegalStateException("unsupported field type " + field.getType());
-            };
+    /** Returns null if the value is ignored, as for an unknown enum name. */
+    private @Nullable Object value(JsonReader json, Message.Builder builder, FieldDescriptor field, int depth)
+            throws IOException {
+        if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+            Message.Builder inner = builder.newBuilderForField(field);
+            message(json, inner, depth + 1);
+            return inner.build();
         }
-
-        private @Nullable BigInteger integer(JsonTokens.Kind kind, BigInteger least, BigInteger most) {
-            BigInteger number = switch (kind) {
-                case NUMBER -> parse(tokens.raw());
-                case TEXT -> parse(tokens.text());
-                default -> null;
-            };
-            return number == null || number.compareTo(least) < 0 || number.compareTo(most) > 0 ? null : number;
+        JsonToken kind = json.peek();
+        String text = token(json);
+        if (field.getJavaType() == FieldDescriptor.JavaType.ENUM && kind == JsonToken.STRING) {
+            return field.getEnumType().findValueByName(text);
         }
-
-        private JsonFormatException unexpectedToken() {
-            return new JsonFormatException("proto: syntax error (" + tokens.lineAndColumn(tokens.position())
-                    + "): unexpected token " + tokens.raw());
+        Object value = switch (field.getType()) {
+            case BOOL -> kind == JsonToken.BOOLEAN ? Boolean.valueOf(text) : null;
+            case STRING -> kind == JsonToken.STRING ? text : null;
+            case BYTES -> kind == JsonToken.STRING ? bytes(text) : null;
+            default -> integer(field, text);
+        };
+        if (value == null) {
+            String type = field.getType().name().toLowerCase(Locale.ROOT);
+            throw invalid(
+                    json, "invalid value for " + type + " field " + field.getJsonName() + ": " + literal(kind, text));
         }
+        return value;
+    }
 
-        private JsonFormatException mistake(String what) {
-            return new JsonFormatException("proto: (" + tokens.lineAndColumn(tokens.position()) + "): " + what);
+    /** Returns null unless the text is an integer in the range of the field. */
+    private static @Nullable Object integer(FieldDescriptor field, String text) {
+        BigInteger number = parse(text);
+        if (number == null) {
+            return null;
+        }
+        int bits = number.bitLength();
+        return switch (field.getType()) {
+            case INT64, SINT64, SFIXED64 -> bits < Long.SIZE ? number.longValue() : null;
+            case UINT64, FIXED64 -> number.signum() >= 0 && bits <= Long.SIZE ? number.longValue() : null;
+            case INT32, SINT32, SFIXED32 -> bits < Integer.SIZE ? number.intValue() : null;
+            case UINT32, FIXED32 -> number.signum() >= 0 && bits <= Integer.SIZE ? number.intValue() : null;
+            case ENUM ->
+                bits < Integer.SIZE ? field.getEnumType().findValueByNumberCreatingIfUnknown(number.intValue()) : null;
+            default -> throw new IllegalStateException("unsupported field type " + field.getType());
+        };
+    }
+
+    /** The text of the next token. Consumes it if it is a string, a number or a boolean. */
+    private static String token(JsonReader json) throws IOException {
+        return switch (json.peek()) {
+            case BEGIN_OBJECT -> "{";
+            case BEGIN_ARRAY -> "[";
+            case NULL -> "null";
+            case BOOLEAN -> Boolean.toString(json.nextBoolean());
+            default -> json.nextString();
+        };
+    }
+
+    private static String literal(JsonToken kind, String text) {
+        return kind == JsonToken.STRING ? JsonEscapes.PLAIN.quote(text) : text;
+    }
+
+    private static void expect(JsonReader json, JsonToken kind) throws IOException {
+        if (json.peek() != kind) {
+            throw new IOException("proto: syntax error (" + json.getPath() + "): unexpected token "
+                    + literal(json.peek(), token(json)));
         }
     }
 
-    private static EnumValueDescriptor enumValue(FieldDescriptor field, int number) {
-        return field.getEnumType().findValueByNumberCreatingIfUnknown(number);
-    }
-
-    private static @Nullable Long longOrNull(@Nullable BigInteger number) {
-        return number == null ? null : number.longValue();
-    }
-
-    private static @Nullable Integer intOrNull(@Nullable BigInteger number) {
-        return number == null ? null : number.intValue();
+    /** An error in the current field. Its path omits the index in a list, which the reader may have passed. */
+    private static IOException invalid(JsonReader json, String reason) {
+        return new IOException("proto: (" + json.getPath().replaceFirst("\\[\\d+]$", "") + "): " + reason);
     }
 
     /**

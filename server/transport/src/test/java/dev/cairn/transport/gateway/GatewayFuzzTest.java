@@ -3,7 +3,6 @@ package dev.cairn.transport.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
-import dev.cairn.json.JsonValues;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
@@ -79,10 +78,16 @@ class GatewayFuzzTest {
         return bytes;
     }
 
-    private static List<String> drain(JsonValues<JsonFormatException> values) {
+    private static JsonFramer framer(byte[] body) {
+        JsonFramer framer = new JsonFramer();
+        framer.add(body);
+        return framer;
+    }
+
+    private static List<String> drain(JsonFramer values, boolean complete) {
         List<String> seen = new ArrayList<>();
         try {
-            for (byte[] value = values.next(); value != null; value = values.next()) {
+            for (byte[] value = values.next(complete); value != null; value = values.next(complete)) {
                 seen.add(new String(value, StandardCharsets.ISO_8859_1));
             }
         } catch (JsonFormatException e) {
@@ -95,17 +100,16 @@ class GatewayFuzzTest {
     void shouldReadPiecesLikeTheWhole() {
         fuzz(random -> {
             byte[] body = body(random);
-            List<String> whole = drain(JsonValues.of(body, JsonFormatException::new));
-            JsonValues<JsonFormatException> arriving = JsonValues.arriving(JsonFormatException::new);
+            List<String> whole = drain(framer(body), true);
+            JsonFramer arriving = new JsonFramer();
             List<String> pieces = new ArrayList<>();
             for (int at = 0; at < body.length; ) {
                 int end = Math.min(body.length, at + 1 + random.nextInt(9));
                 arriving.add(Arrays.copyOfRange(body, at, end));
                 at = end;
-                pieces.addAll(drain(arriving));
+                pieces.addAll(drain(arriving, false));
             }
-            arriving.complete();
-            pieces.addAll(drain(arriving));
+            pieces.addAll(drain(arriving, true));
             // The reader of pieces reports the error again at each call.
             assertThat(pieces.stream().filter(piece -> !piece.startsWith("mistake")))
                     .containsExactlyElementsOf(whole.stream()
@@ -123,9 +127,9 @@ class GatewayFuzzTest {
     @Test
     void shouldReadOrRefuseEveryValue() {
         fuzz(random -> {
-            JsonValues<JsonFormatException> values = JsonValues.of(body(random), JsonFormatException::new);
+            JsonFramer values = framer(body(random));
             try {
-                for (byte[] value = values.next(); value != null; value = values.next()) {
+                for (byte[] value = values.next(true); value != null; value = values.next(true)) {
                     for (Message prototype : MESSAGES) {
                         readAndWrite(value, prototype);
                     }
@@ -141,7 +145,7 @@ class GatewayFuzzTest {
         try {
             read = reader.read(value, prototype);
         } catch (JsonFormatException e) {
-            assertThat(e.getMessage()).startsWith("proto: ");
+            assertThat(e.getMessage()).containsPattern("^(proto: |malformed JSON)");
             return;
         }
         assertThat(reader.read(MessageWriter.response(read), prototype)).isEqualTo(read);

@@ -81,41 +81,53 @@ class MessageReaderTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "[]|proto: syntax error (line 1:1): unexpected token [",
-                "null|proto: syntax error (line 1:1): unexpected token null",
-                "{\"key\":12}|proto: (line 1:8): invalid value for bytes field key: 12",
-                "{\"rangeEnd\":\"a!\"}|proto: (line 1:13): invalid value for bytes field rangeEnd: \"a!\"",
-                "{\"key\":\"\",\"key\":\"\"}|proto: (line 1:11): duplicate field \"key\"",
-                "{\"limit\":1.5}|proto: (line 1:10): invalid value for int64 field limit: 1.5",
-                "{\"limit\":9223372036854775808}|proto: (line 1:10): invalid value for int64 field limit: 9223372036854775808",
-                "{\"limit\":\" 1\"}|proto: (line 1:10): invalid value for int64 field limit: \" 1\"",
-                "{\"serializable\":\"true\"}|proto: (line 1:17): invalid value for bool field serializable: \"true\"",
-                "{\"key\":\"\\ud800\"}|proto: unexpected EOF",
-                "{\"key\":\"\\ud800abcdefg\"}|proto: syntax error (line 1:8): invalid escape code \"abcdef\" in string",
-                "{\"sort_order\":{}}|proto: (line 1:15): invalid value for enum field sortOrder: {",
+                "[]|proto: syntax error ($): unexpected token [",
+                "null|proto: syntax error ($): unexpected token null",
+                "{\"key\":12}|proto: ($.key): invalid value for bytes field key: 12",
+                "{\"rangeEnd\":\"a!\"}|proto: ($.rangeEnd): invalid value for bytes field rangeEnd: \"a!\"",
+                "{\"key\":\"\",\"key\":\"\"}|proto: ($.key): duplicate field \"key\"",
+                "{\"limit\":1.5}|proto: ($.limit): invalid value for int64 field limit: 1.5",
+                "{\"limit\":9223372036854775808}|proto: ($.limit): invalid value for int64 field limit: 9223372036854775808",
+                "{\"limit\":\" 1\"}|proto: ($.limit): invalid value for int64 field limit: \" 1\"",
+                "{\"serializable\":\"true\"}|proto: ($.serializable): invalid value for bool field serializable: \"true\"",
+                "{\"key\":\"\\ud800\"}|malformed JSON near line 1 column 16",
+                "{\"key\":\"\\ud800abcdefg\"}|malformed JSON near line 1 column 23",
+                "{\"sort_order\":{}}|proto: ($.sort_order): invalid value for enum field sortOrder: {",
             })
-    void shouldReportErrorsLikeEtcd(String json, String message) {
+    void shouldReportTheErrorAndItsPlace(String json, String message) {
         assertThatThrownBy(() -> range(json))
                 .isInstanceOf(JsonFormatException.class)
                 .hasMessage(message);
     }
 
     @Test
-    void shouldCountLinesAndCharacters() {
-        assertThatThrownBy(() -> range("{\n\"\u20ac\ud83d\ude00\":1, \"key\":  12}"))
-                .hasMessage("proto: (line 2:17): invalid value for bytes field key: 12");
+    void shouldSkipUnknownFieldsUpToTheDepthLimit() throws JsonFormatException {
+        String deepest = "[".repeat(9_999) + "]".repeat(9_999);
+        assertThat(range("{\"x\":" + deepest + ",\"limit\":1}").getLimit()).isEqualTo(1);
+        assertThatThrownBy(() -> range("{\"x\":[" + deepest + "]}")).hasMessage("exceeded max depth");
+    }
+
+    @Test
+    void shouldAcceptLongNumbers() throws JsonFormatException {
+        String json = "{\"x\":184467440737095516160,\"limit\":7." + "0".repeat(2000) + "}";
+        assertThat(range(json).getLimit()).isEqualTo(7);
+    }
+
+    @Test
+    void shouldRefuseInvalidUtf8() {
         byte[] notUtf8 = "{\"key\":\"x\"}".getBytes(StandardCharsets.UTF_8);
         notUtf8[8] = (byte) 0xff;
         assertThatThrownBy(() -> reader.read(notUtf8, RangeRequest.getDefaultInstance()))
-                .hasMessage("proto: syntax error (line 1:8): invalid UTF-8 in string");
+                .hasMessage("malformed JSON: invalid UTF-8");
     }
 
     @Test
     void shouldRejectTwoFieldsOfAOneof() {
         String json = "{\"success\":[{\"request_put\":{},\"request_range\":{}}]}";
         assertThatThrownBy(() -> reader.read(json.getBytes(StandardCharsets.UTF_8), TxnRequest.getDefaultInstance()))
-                .hasMessage("proto: (line 1:31): error parsing \"request_range\", oneof etcdserverpb.RequestOp.request"
-                        + " is already set");
+                .hasMessage(
+                        "proto: ($.success[0].request_range): error parsing \"request_range\", oneof etcdserverpb.RequestOp.request"
+                                + " is already set");
     }
 
     @Test

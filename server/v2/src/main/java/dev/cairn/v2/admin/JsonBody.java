@@ -20,7 +20,7 @@ final class JsonBody {
 
     /**
      * @param type the name of Go's type, for error messages
-     * @throws ConfigException with Go's message when the text is not exactly one JSON object
+     * @throws ConfigException when the text is not exactly one JSON object
      */
     static JsonBody parse(String text, String type) throws ConfigException {
         Object value = JsonTree.parse(text, ConfigException::new);

@@ -1,0 +1,78 @@
+package dev.cairn.transport.gateway;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Splits a stream of bytes into JSON objects by counting brackets, because Gson cannot wait for more input without
+ * blocking. Does not check their syntax. Scans each byte once, and keeps those that have not been read; the caller must
+ * bound their number. Confined to one thread.
+ */
+final class JsonFramer {
+    private byte[] bytes = new byte[0];
+
+    // start <= scanned <= end
+    private int start;
+    private int scanned;
+    private int end;
+
+    private int depth;
+    private boolean inString;
+    private boolean escaped;
+
+    void add(byte[] more) {
+        int held = held();
+        if (bytes.length - end < more.length) {
+            // Double the size, so that many small pieces are not copied each time.
+            byte[] larger = new byte[(int) Math.min(Integer.MAX_VALUE - 8, 2L * held + more.length)];
+            System.arraycopy(bytes, start, larger, 0, held);
+            bytes = larger;
+            scanned -= start;
+            start = 0;
+            end = held;
+        }
+        System.arraycopy(more, 0, bytes, end, more.length);
+        end += more.length;
+    }
+
+    /** Number of bytes that have not been read. */
+    int held() {
+        return end - start;
+    }
+
+    /**
+     * Returns the next object; null if there is no whole one.
+     *
+     * @param complete whether all bytes have been added
+     */
+    byte @Nullable [] next(boolean complete) throws JsonFormatException {
+        for (; scanned < end; scanned++) {
+            byte c = bytes[scanned];
+            if (inString) {
+                if (c == '\n') {
+                    throw new JsonFormatException("malformed JSON: line break in a string");
+                }
+                inString = escaped || c != '"';
+                escaped = !escaped && c == '\\';
+            } else if (depth == 0 && c != '{') {
+                if (c != ' ' && c != '\t' && c != '\r' && c != '\n') {
+                    throw new JsonFormatException(
+                            String.format("malformed JSON: a request must begin with '{', not with byte 0x%02x", c));
+                }
+                start++;
+            } else if (c == '"') {
+                inString = true;
+            } else if (c == '{' || c == '[') {
+                depth++;
+            } else if ((c == '}' || c == ']') && --depth == 0) {
+                byte[] object = Arrays.copyOfRange(bytes, start, ++scanned);
+                start = scanned;
+                return object;
+            }
+        }
+        if (complete && depth > 0) {
+            throw new JsonFormatException("unexpected EOF");
+        }
+        return null;
+    }
+}
