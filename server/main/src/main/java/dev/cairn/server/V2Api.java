@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
@@ -102,7 +103,8 @@ final class V2Api implements Extension {
                 admin.operations(),
                 this::v3,
                 clocks);
-        sweeper = new ExpiredDirectorySweeper(this::mayHaveToSweep, () -> v3(readers), clocks);
+        sweeper = new ExpiredDirectorySweeper(
+                this::mayHaveToSweep, () -> v3(MoreExecutors.newSequentialExecutor(readers)), clocks);
     }
 
     /** Adds the audit of the v2 API to a handler. */
@@ -132,7 +134,7 @@ final class V2Api implements Extension {
         }
     }
 
-    /** The store for one request, which continues on the executor. */
+    /** The store for one request, which continues on the executor. That must run one task at a time, in order. */
     private V3Store v3(Executor executor) {
         Credentials root = new Credentials(ROOT_TOKEN, null, executor);
         MemberCalls[] calls = new MemberCalls[1];

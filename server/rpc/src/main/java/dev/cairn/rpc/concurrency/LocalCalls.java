@@ -2,32 +2,33 @@ package dev.cairn.rpc.concurrency;
 
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
-import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
-import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.rpc.Caller;
+import dev.cairn.transport.calls.MethodTable;
+import dev.cairn.transport.calls.Response;
+import dev.cairn.transport.inprocess.ClientStream;
+import dev.cairn.transport.inprocess.InProcessPort;
 import io.grpc.Context;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes inner calls as {@link LocalCall}s to the services that clients use. Confined to the event loop of the outer
- * call.
+ * Makes inner calls to the services that clients use. Confined to the event loop of the outer call.
  */
 public final class LocalCalls implements MemberCalls {
     /** The services for inner calls of all callers. Thread-safe. */
     public static final class Services {
-        private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+        private final MethodTable methods;
         private final Renewals renewals;
 
         /**
@@ -36,11 +37,7 @@ public final class LocalCalls implements MemberCalls {
          */
         public Services(List<ServerServiceDefinition> services, Renewals renewals) {
             this.renewals = renewals;
-            for (ServerServiceDefinition service : services) {
-                for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-                    methods.put(method.getMethodDescriptor().getFullMethodName(), method);
-                }
-            }
+            this.methods = new MethodTable(services);
         }
 
         /** Creates inner calls for the call that the current thread is processing. */
@@ -49,60 +46,41 @@ public final class LocalCalls implements MemberCalls {
             return new LocalCalls(
                     this, Caller.current().eventLoop(), Context.current().fork());
         }
-
-        @SuppressWarnings("unchecked") // The method name determines the request type.
-        private <Q> ServerMethodDefinition<Q, ?> definition(MethodDescriptor<Q, ?> method) {
-            ServerMethodDefinition<?, ?> found = methods.get(method.getFullMethodName());
-            if (found == null) {
-                throw new IllegalArgumentException("unknown method " + method.getFullMethodName());
-            }
-            return (ServerMethodDefinition<Q, ?>) found;
-        }
     }
 
     private final Services services;
     private final Executor eventLoop;
     private final Context context;
+    private final InProcessPort port;
 
     private LocalCalls(Services services, Executor eventLoop, Context context) {
         this.services = services;
         this.eventLoop = eventLoop;
         this.context = context;
+        this.port = new InProcessPort(services.methods, eventLoop, context);
     }
 
     @Override
     public <Q, R> void call(MethodDescriptor<Q, R> method, Q request, Reply<R> reply) {
-        LocalCall<Q, ?, R> call = open(method, new UnaryListener<>(reply));
-        call.send(request);
-        call.halfClose();
+        AtomicReference<R> received = new AtomicReference<>();
+        Consumer<Status> onClosed = status -> {
+            R response = received.get();
+            if (!status.isOk()) {
+                reply.fail(status);
+            } else if (response == null) {
+                reply.fail(Status.INTERNAL.withDescription("the call completed without a response"));
+            } else {
+                reply.complete(response);
+            }
+        };
+        new Receiver<>(method, request, received::set, onClosed).next();
     }
 
     @Override
     public Watch watch(WatchCreateRequest request, WatchListener listener) {
-        LocalCall<WatchRequest, ?, WatchResponse> call =
-                open(WatchGrpc.getWatchMethod(), new LocalCall.Listener<WatchResponse>() {
-                    @Override
-                    public void onMessage(WatchResponse response) {
-                        listener.onResponse(response);
-                    }
-
-                    @Override
-                    public void onClosed(Status status) {
-                        listener.onClosed(status);
-                    }
-                });
-        call.send(WatchRequest.newBuilder().setCreateRequest(request).build());
-        return new Watch() {
-            @Override
-            public void next() {
-                call.next();
-            }
-
-            @Override
-            public void cancel() {
-                call.cancel();
-            }
-        };
+        WatchRequest create =
+                WatchRequest.newBuilder().setCreateRequest(request).build();
+        return new Receiver<>(WatchGrpc.getWatchMethod(), create, listener::onResponse, listener::onClosed);
     }
 
     @Override
@@ -112,38 +90,72 @@ public final class LocalCalls implements MemberCalls {
         return keeper::stop;
     }
 
-    private <Q, R> LocalCall<Q, ?, R> open(MethodDescriptor<Q, R> method, LocalCall.Listener<R> listener) {
-        return open(services.definition(method), method, listener);
+    /** May be called on any thread. Returns false if the event loop has stopped, and with it the outer call. */
+    private boolean post(Runnable task) {
+        try {
+            eventLoop.execute(context.wrap(task));
+            return true;
+        } catch (RejectedExecutionException e) {
+            return false;
+        }
     }
 
-    private <Q, S, R> LocalCall<Q, S, R> open(
-            ServerMethodDefinition<Q, S> definition, MethodDescriptor<Q, R> method, LocalCall.Listener<R> listener) {
-        return LocalCall.open(definition, method, eventLoop, context, listener);
-    }
+    /** Moves the events of one call to the event loop. The call starts when its first response is requested. */
+    private final class Receiver<Q, R> implements ClientStream.Listener<R>, Watch {
+        private final MethodDescriptor<Q, R> method;
+        private final Q request;
+        private final Consumer<R> onMessage;
+        private final Consumer<Status> onClosed;
+        private @Nullable ClientStream<Q> stream;
+        private boolean ended;
 
-    private static final class UnaryListener<R> implements LocalCall.Listener<R> {
-        private final Reply<R> reply;
-        private @Nullable R answer;
-
-        UnaryListener(Reply<R> reply) {
-            this.reply = reply;
+        Receiver(MethodDescriptor<Q, R> method, Q request, Consumer<R> onMessage, Consumer<Status> onClosed) {
+            this.method = method;
+            this.request = request;
+            this.onMessage = onMessage;
+            this.onClosed = onClosed;
         }
 
         @Override
-        public void onMessage(R message) {
-            answer = message;
-        }
-
-        @Override
-        public void onClosed(Status status) {
-            R response = answer;
-            if (!status.isOk()) {
-                reply.fail(status);
-            } else if (response == null) {
-                reply.fail(Status.INTERNAL.withDescription("the call completed without a response"));
-            } else {
-                reply.complete(response);
+        public void next() {
+            if (stream != null) {
+                stream.next();
+            } else if (!ended) {
+                stream = port.start(method, new Metadata(), request, this);
             }
+        }
+
+        @Override
+        public void cancel() {
+            ended = true;
+            if (stream != null) {
+                stream.cancel();
+            }
+        }
+
+        @Override
+        public void onResponse(Response<R> response) {
+            if (!post(() -> deliver(response))) {
+                response.discard();
+            }
+        }
+
+        private void deliver(Response<R> response) {
+            if (ended) {
+                response.discard();
+            } else {
+                onMessage.accept(response.read(Long.MAX_VALUE));
+            }
+        }
+
+        @Override
+        public void onClose(Status status) {
+            post(() -> {
+                if (!ended) {
+                    ended = true;
+                    onClosed.accept(status);
+                }
+            });
         }
     }
 
@@ -151,10 +163,10 @@ public final class LocalCalls implements MemberCalls {
      * Keeps one lease alive. At any time either one renewal is in flight or one is scheduled. Confined to the event
      * loop.
      */
-    private final class Keeper implements LocalCall.Listener<LeaseKeepAliveResponse> {
+    private final class Keeper {
         private final long lease;
         private Runnable leaveQueue = () -> {};
-        private @Nullable LocalCall<LeaseKeepAliveRequest, ?, LeaseKeepAliveResponse> renewal;
+        private @Nullable Receiver<?, ?> renewal;
         private boolean stopped;
 
         Keeper(long lease) {
@@ -162,17 +174,7 @@ public final class LocalCalls implements MemberCalls {
         }
 
         void renewLater() {
-            leaveQueue = services.renewals.enter(this::renewOnLoop);
-        }
-
-        /** Called on the housekeeping thread. */
-        private void renewOnLoop() {
-            try {
-                eventLoop.execute(this::renew);
-            } catch (RejectedExecutionException e) {
-                // The event loops have stopped, and with them the waiting call.
-                leaveQueue = () -> {};
-            }
+            leaveQueue = services.renewals.enter(() -> post(this::renew));
         }
 
         private void renew() {
@@ -180,10 +182,9 @@ public final class LocalCalls implements MemberCalls {
                 return;
             }
             endRenewal();
-            LocalCall<LeaseKeepAliveRequest, ?, LeaseKeepAliveResponse> call =
-                    open(LeaseGrpc.getLeaseKeepAliveMethod(), this);
-            renewal = call;
-            call.send(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+            var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+            renewal = new Receiver<>(LeaseGrpc.getLeaseKeepAliveMethod(), request, renewed -> endRenewal(), end -> {});
+            renewal.next();
             renewLater();
         }
 
@@ -191,16 +192,6 @@ public final class LocalCalls implements MemberCalls {
             stopped = true;
             leaveQueue.run();
             endRenewal();
-        }
-
-        @Override
-        public void onMessage(LeaseKeepAliveResponse renewed) {
-            endRenewal();
-        }
-
-        @Override
-        public void onClosed(Status status) {
-            renewal = null;
         }
 
         private void endRenewal() {

@@ -13,7 +13,7 @@ public interface MemberCalls {
     /** Makes a unary call. It cannot be cancelled, because it may already have been applied. */
     <Q, R> void call(MethodDescriptor<Q, R> method, Q request, Reply<R> reply);
 
-    /** Starts a watch. Responses must be requested with {@link Watch#next}, including the first one. */
+    /** Returns a watch that starts with the first {@link Watch#next}. */
     Watch watch(WatchCreateRequest request, WatchListener listener);
 
     /**
@@ -25,7 +25,8 @@ public interface MemberCalls {
     /** A running watch. */
     interface Watch {
         /**
-         * Requests one more response. Events that occur in the meantime are queued in the watch hub, within its bounds.
+         * Requests one more response, after the previous one has arrived. Events that occur in the meantime are queued
+         * in the watch hub, within its bounds.
          */
         void next();
 

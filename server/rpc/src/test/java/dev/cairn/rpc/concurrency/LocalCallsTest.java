@@ -136,7 +136,7 @@ class LocalCallsTest {
     @Test
     void shouldCompleteOnTheEventLoopInTheCallersContext() {
         grant(7);
-        assertThat(events).as("no answer inside the call").containsExactly("grant for somebody");
+        assertThat(events).as("no answer inside the call").isEmpty();
         runTasks();
         assertThat(events).containsExactly("grant for somebody", "granted 7 to somebody");
     }
@@ -166,24 +166,30 @@ class LocalCallsTest {
     @Test
     void shouldReceiveOneWatchResponseAtATime() {
         MemberCalls.Watch watch = watch();
-        assertThat(watches.call().isReady()).isFalse();
+        runTasks();
+        assertThat(events).isEmpty();
         watch.next();
-        watch.next();
-        assertThat(events).containsExactly("watch", "ready for somebody");
+        runTasks();
+        assertThat(events).containsExactly("watch");
         assertThat(watches.call().isReady()).isTrue();
         watches.call().onNext(WatchResponse.newBuilder().setWatchId(3).build());
         assertThat(watches.call().isReady()).isFalse();
         runTasks();
         assertThat(events).endsWith("response 3");
+        watch.next();
+        runTasks();
+        assertThat(watches.call().isReady()).isTrue();
         watch.cancel();
         watch.cancel();
-        assertThat(events).endsWith("response 3", "cancelled", "error");
+        runTasks();
+        assertThat(events).endsWith("response 3", "ready for somebody", "cancelled", "error");
     }
 
     @Test
     void shouldReceiveNothingAfterCancellation() {
         MemberCalls.Watch watch = watch();
         watch.next();
+        runTasks();
         watches.call().onNext(WatchResponse.getDefaultInstance());
         watch.cancel();
         runTasks();
@@ -193,7 +199,8 @@ class LocalCallsTest {
 
     @Test
     void shouldReportTheEndOfAWatch() {
-        watch();
+        watch().next();
+        runTasks();
         watches.call().onError(EtcdError.STOPPED.asException());
         runTasks();
         assertThat(events).endsWith("closed UNAVAILABLE");

@@ -1,20 +1,18 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
+import dev.cairn.transport.calls.MethodTable;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.StreamingBody;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +35,7 @@ public final class Gateway implements HttpHandler {
 
     private static final String FORM = "application/x-www-form-urlencoded";
 
-    private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+    private final MethodTable methods;
     private final ServerStreamTracer.Factory tracers;
     private final int messageBytesMax;
     private final boolean console;
@@ -61,15 +59,9 @@ public final class Gateway implements HttpHandler {
         this.console = console;
         this.tracers = tracers;
         this.messageBytesMax = messageBytesMax;
-        for (ServerServiceDefinition service : services) {
-            for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-                methods.put(method.getMethodDescriptor().getFullMethodName(), method);
-            }
-        }
+        this.methods = new MethodTable(services);
         for (MethodDescriptor<?, ?> method : Routes.all().values()) {
-            if (!methods.containsKey(method.getFullMethodName())) {
-                throw new IllegalStateException("missing service for method " + method.getFullMethodName());
-            }
+            methods.require(method);
         }
     }
 
@@ -225,32 +217,14 @@ public final class Gateway implements HttpHandler {
             HttpConnection connection,
             GatewayCall.Requests<Q> requests,
             GatewayCall.Output output) {
-        return open(definition(method), method, headers, connection, requests, output);
-    }
-
-    private <Q, S, R extends Message> GatewayCall<Q, S> open(
-            ServerMethodDefinition<Q, S> definition,
-            MethodDescriptor<Q, R> method,
-            CallHeaders headers,
-            HttpConnection connection,
-            GatewayCall.Requests<Q> requests,
-            GatewayCall.Output output) {
         ServerStreamTracer tracer = tracers.newServerStreamTracer(method.getFullMethodName(), headers.metadata());
-        return new GatewayCall<>(definition, method, connection, tracer, requests, output, messageBytesMax, console);
+        return new GatewayCall<>(
+                methods.require(method), method, connection, tracer, requests, output, messageBytesMax, console);
     }
 
     @SuppressWarnings("unchecked") // The responses of etcd's generated methods are messages.
     private static <Q, R extends Message> MethodDescriptor<Q, R> typed(MethodDescriptor<Q, ?> method) {
         return (MethodDescriptor<Q, R>) method;
-    }
-
-    @SuppressWarnings("unchecked") // The name of a method determines its request type.
-    private <Q> ServerMethodDefinition<Q, ?> definition(MethodDescriptor<Q, ?> method) {
-        ServerMethodDefinition<?, ?> found = methods.get(method.getFullMethodName());
-        if (found == null) {
-            throw new IllegalStateException("unknown method " + method.getFullMethodName());
-        }
-        return (ServerMethodDefinition<Q, ?>) found;
     }
 
     private static Status invalid(JsonFormatException mistake) {

@@ -36,7 +36,7 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
     private final ClientStream.Listener<R> caller;
     private final Set<InProcessCall<?, ?, ?>> open;
     private final Attributes attributes;
-    private final Context.CancellableContext context = Context.ROOT.withCancellation();
+    private final Context.CancellableContext context;
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile boolean cancelled;
     private volatile boolean ready = true;
@@ -56,7 +56,9 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
             Executor eventLoop,
             ServerStreamTracer.Factory tracers,
             ClientStream.Listener<R> caller,
-            Set<InProcessCall<?, ?, ?>> open) {
+            Set<InProcessCall<?, ?, ?>> open,
+            Context parent) {
+        this.context = parent.withCancellation();
         this.served = served;
         this.expected = expected;
         this.eventLoop = eventLoop;

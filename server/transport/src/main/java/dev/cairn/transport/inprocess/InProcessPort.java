@@ -1,16 +1,14 @@
 package dev.cairn.transport.inprocess;
 
+import dev.cairn.transport.calls.MethodTable;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import java.net.SocketAddress;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -28,7 +26,15 @@ public final class InProcessPort {
         }
     };
 
-    private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+    private static final ServerStreamTracer.Factory UNTRACED = new ServerStreamTracer.Factory() {
+        @Override
+        public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+            return new ServerStreamTracer() {};
+        }
+    };
+
+    private final MethodTable methods;
+    private final Context context;
     private final ServerStreamTracer.Factory tracers;
     private final Executor eventLoop;
     private final Set<InProcessCall<?, ?, ?>> open = ConcurrentHashMap.newKeySet();
@@ -36,22 +42,30 @@ public final class InProcessPort {
 
     public InProcessPort(
             List<ServerServiceDefinition> services, ServerStreamTracer.Factory tracers, Executor eventLoop) {
+        this(new MethodTable(services), tracers, eventLoop, Context.ROOT);
+    }
+
+    /**
+     * A port for the inner calls of another call. They inherit its context, and no metric counts them.
+     *
+     * @param eventLoop runs tasks one at a time, in order
+     */
+    public InProcessPort(MethodTable methods, Executor eventLoop, Context context) {
+        this(methods, UNTRACED, eventLoop, context);
+    }
+
+    private InProcessPort(
+            MethodTable methods, ServerStreamTracer.Factory tracers, Executor eventLoop, Context context) {
+        this.methods = methods;
         this.tracers = tracers;
         this.eventLoop = eventLoop;
-        for (ServerServiceDefinition service : services) {
-            for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-                methods.put(method.getMethodDescriptor().getFullMethodName(), method);
-            }
-        }
+        this.context = context;
     }
 
     /** Starts a call with its first request. The service sees it on the event loop. */
-    @SuppressWarnings("unchecked") // The name of the method determines the type of its request.
     public <Q, R> ClientStream<Q> start(
             MethodDescriptor<Q, R> method, Metadata headers, Q request, ClientStream.Listener<R> listener) {
-        String name = method.getFullMethodName();
-        var served = (ServerMethodDefinition<Q, ?>) Objects.requireNonNull(methods.get(name), name);
-        var call = new InProcessCall<>(served, method, this::post, tracers, listener, open);
+        var call = new InProcessCall<>(methods.require(method), method, this::post, tracers, listener, open, context);
         // Added before the check, so that either this call or close() ends it.
         open.add(call);
         if (closed) {
