@@ -11,39 +11,30 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The settings of a store. Immutable. Start with {@link #lmdb} or {@link #of} and change individual settings.
- *
- * @param backend opens the storage; called once by each {@code MvccStore.open}
- * @param flushIntervalNanos the maximum time for which an applied entry is only in memory, as long as the flusher keeps
- *     up
- * @param flushOperationsMax the number of changes in memory that starts a flush before the interval is over
- * @param overlayBytesMax the size of the changes in memory, in bytes, above which the apply loop flushes them itself;
- *     if their keys and values take a twentieth of it, a flush starts before the interval is over
- * @param compactionBatchMax the maximum number of revisions that one compaction transaction examines
- * @param compactionPauseNanos the minimum time between two compaction transactions
- * @param indexBytesMax the memory for changes of the key index, in bytes; see {@code BufferedIndex}
- * @param heapBytes the heap of which responses and loading take a share
- * @param onFailure called once when the backend fails (disk full, I/O error, damage), on the thread that detects it;
- *     the store accepts no writes from then on
- * @param meter receives measurements of the store
- * @param compresses whether long values are compressed, which needs a native library
+ * The settings of a store. Start with {@link #lmdb} or {@link #of}. Each change returns a copy, so an instance never
+ * changes once it is returned.
  */
-public record StoreOptions(
-        Backend.Factory backend,
-        long flushIntervalNanos,
-        int flushOperationsMax,
-        long overlayBytesMax,
-        int compactionBatchMax,
-        long compactionPauseNanos,
-        long indexBytesMax,
-        long heapBytes,
-        Consumer<Throwable> onFailure,
-        StoreMeter meter,
-        boolean compresses) {
+public final class StoreOptions implements Cloneable {
     private static final long INDEX_BYTES_MAX = 64L << 20;
 
     /** The index takes at most {@code 1 / INDEX_HEAP_SHARE} of the heap. */
     private static final int INDEX_HEAP_SHARE = 32;
+
+    private final Backend.Factory backend;
+    private long flushIntervalNanos = Duration.ofMillis(100).toNanos();
+    private int flushOperationsMax = 10_000;
+    private long overlayBytesMax = 64L << 20;
+    private int compactionBatchMax = 1_000;
+    private long compactionPauseNanos = Duration.ofMillis(10).toNanos();
+    private long heapBytes = Runtime.getRuntime().maxMemory();
+    private long indexBytesMax = indexBytesOf(heapBytes);
+    private Consumer<Throwable> onFailure = failure -> {};
+    private StoreMeter meter = StoreMeter.NONE;
+    private boolean compresses = true;
+
+    private StoreOptions(Backend.Factory backend) {
+        this.backend = backend;
+    }
 
     /**
      * Storage in an LMDB environment in {@code directory}, which can grow until the disk is full. If the system does
@@ -97,19 +88,7 @@ public record StoreOptions(
 
     /** Default settings for any storage. */
     public static StoreOptions of(Backend.Factory backend) {
-        long heapBytes = Runtime.getRuntime().maxMemory();
-        return new StoreOptions(
-                backend,
-                Duration.ofMillis(100).toNanos(),
-                10_000,
-                64L << 20,
-                1_000,
-                Duration.ofMillis(10).toNanos(),
-                indexBytesOf(heapBytes),
-                heapBytes,
-                failure -> {},
-                StoreMeter.NONE,
-                true);
+        return new StoreOptions(backend);
     }
 
     private static long indexBytesOf(long heapBytes) {
@@ -118,100 +97,116 @@ public record StoreOptions(
 
     /** Sets the heap, and the index's share of it. */
     public StoreOptions withHeapBytes(long bytes) {
-        return withMemory(indexBytesOf(bytes), bytes);
-    }
-
-    private StoreOptions withMemory(long index, long heap) {
-        return new StoreOptions(
-                backend,
-                flushIntervalNanos,
-                flushOperationsMax,
-                overlayBytesMax,
-                compactionBatchMax,
-                compactionPauseNanos,
-                index,
-                heap,
-                onFailure,
-                meter,
-                compresses);
+        StoreOptions copy = copy();
+        copy.heapBytes = bytes;
+        copy.indexBytesMax = indexBytesOf(bytes);
+        return copy;
     }
 
     public StoreOptions withFlush(long intervalNanos, int operationsMax, long bytesMax) {
-        return new StoreOptions(
-                backend,
-                intervalNanos,
-                operationsMax,
-                bytesMax,
-                compactionBatchMax,
-                compactionPauseNanos,
-                indexBytesMax,
-                heapBytes,
-                onFailure,
-                meter,
-                compresses);
+        StoreOptions copy = copy();
+        copy.flushIntervalNanos = intervalNanos;
+        copy.flushOperationsMax = operationsMax;
+        copy.overlayBytesMax = bytesMax;
+        return copy;
     }
 
     public StoreOptions withCompaction(int batchMax, long pauseNanos) {
-        return new StoreOptions(
-                backend,
-                flushIntervalNanos,
-                flushOperationsMax,
-                overlayBytesMax,
-                batchMax,
-                pauseNanos,
-                indexBytesMax,
-                heapBytes,
-                onFailure,
-                meter,
-                compresses);
+        StoreOptions copy = copy();
+        copy.compactionBatchMax = batchMax;
+        copy.compactionPauseNanos = pauseNanos;
+        return copy;
     }
 
     public StoreOptions withIndexBytesMax(long bytesMax) {
-        return withMemory(bytesMax, heapBytes);
-    }
-
-    public StoreOptions onFailure(Consumer<Throwable> handler) {
-        return new StoreOptions(
-                backend,
-                flushIntervalNanos,
-                flushOperationsMax,
-                overlayBytesMax,
-                compactionBatchMax,
-                compactionPauseNanos,
-                indexBytesMax,
-                heapBytes,
-                handler,
-                meter,
-                compresses);
+        StoreOptions copy = copy();
+        copy.indexBytesMax = bytesMax;
+        return copy;
     }
 
     public StoreOptions withMeter(StoreMeter newMeter) {
-        return new StoreOptions(
-                backend,
-                flushIntervalNanos,
-                flushOperationsMax,
-                overlayBytesMax,
-                compactionBatchMax,
-                compactionPauseNanos,
-                indexBytesMax,
-                heapBytes,
-                onFailure,
-                newMeter,
-                compresses);
+        StoreOptions copy = copy();
+        copy.meter = newMeter;
+        return copy;
     }
 
     public StoreOptions withoutCompression() {
-        return new StoreOptions(
-                backend,
-                flushIntervalNanos,
-                flushOperationsMax,
-                overlayBytesMax,
-                compactionBatchMax,
-                compactionPauseNanos,
-                indexBytesMax,
-                heapBytes,
-                onFailure,
-                meter,
-                false);
+        StoreOptions copy = copy();
+        copy.compresses = false;
+        return copy;
+    }
+
+    public StoreOptions onFailure(Consumer<Throwable> handler) {
+        StoreOptions copy = copy();
+        copy.onFailure = handler;
+        return copy;
+    }
+
+    /**
+     * Called once when the backend fails (disk full, I/O error, damage), on the thread that detects it. The store
+     * accepts no writes from then on.
+     */
+    public Consumer<Throwable> onFailure() {
+        return onFailure;
+    }
+
+    /** Opens the storage; called once by each {@code MvccStore.open}. */
+    public Backend.Factory backend() {
+        return backend;
+    }
+
+    /** The maximum time for which an applied entry is only in memory, as long as the flusher keeps up. */
+    public long flushIntervalNanos() {
+        return flushIntervalNanos;
+    }
+
+    /** The number of changes in memory that starts a flush before the interval is over. */
+    public int flushOperationsMax() {
+        return flushOperationsMax;
+    }
+
+    /**
+     * The size of the changes in memory above which the apply loop flushes them itself. If their keys and values take a
+     * twentieth of it, a flush starts before the interval is over.
+     */
+    public long overlayBytesMax() {
+        return overlayBytesMax;
+    }
+
+    /** The maximum number of revisions that one compaction transaction examines. */
+    public int compactionBatchMax() {
+        return compactionBatchMax;
+    }
+
+    /** The minimum time between two compaction transactions. */
+    public long compactionPauseNanos() {
+        return compactionPauseNanos;
+    }
+
+    /** The heap of which responses and loading take a share. */
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    /** The memory for changes of the key index; see {@code BufferedIndex}. */
+    public long indexBytesMax() {
+        return indexBytesMax;
+    }
+
+    public StoreMeter meter() {
+        return meter;
+    }
+
+    /** Whether long values are compressed, which needs a native library. */
+    public boolean compresses() {
+        return compresses;
+    }
+
+    private StoreOptions copy() {
+        try {
+            return (StoreOptions) clone();
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
+        }
     }
 }
