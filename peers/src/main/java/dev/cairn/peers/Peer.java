@@ -3,9 +3,9 @@ package dev.cairn.peers;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
-import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
 
 /**
  * All channels to one other member. Thread-safe.
@@ -16,12 +16,8 @@ import java.util.OptionalLong;
  * connection.
  */
 final class Peer {
-    private final long id;
-    private final RaftHost host;
-    private final PeerListener listener;
-    private final UrlPicker picker;
+    private final PeerLink link;
     private final UrlPicker probePicker;
-    private final PeerStatus status;
     private final StreamWriter appendWriter;
     private final StreamWriter messageWriter;
     private final StreamReader appendReader;
@@ -30,37 +26,20 @@ final class Peer {
     private final SnapshotSender snapshots;
     private final Prober prober;
 
-    Peer(
-            long id,
-            List<PeerUrl> urls,
-            PeerConfig config,
-            PeerNetwork network,
-            PeerConnector connector,
-            RaftHost host,
-            InboundFilter inboundFilter,
-            PeerListener listener,
-            Runnable snapshotEnded) {
-        this.id = id;
-        this.host = host;
-        this.listener = listener;
-        picker = new UrlPicker(urls);
+    Peer(PeerLink link, List<PeerUrl> urls, InboundFilter inboundFilter, Executor blocking, Runnable snapshotEnded) {
+        this.link = link;
         probePicker = new UrlPicker(urls);
-        status = new PeerStatus(id, listener);
-        EventLoop loop = network.loops().next();
-        appendWriter = new StreamWriter(StreamKind.APPEND, id, config, status, host, listener);
-        messageWriter = new StreamWriter(StreamKind.MESSAGE, id, config, status, host, listener);
-        appendReader = new StreamReader(
-                StreamKind.APPEND, id, config, loop, connector, picker, status, host, inboundFilter, listener);
-        messageReader = new StreamReader(
-                StreamKind.MESSAGE, id, config, loop, connector, picker, status, host, inboundFilter, listener);
-        pipeline = new Pipeline(id, config, loop, connector, picker, status, host, listener);
-        snapshots = new SnapshotSender(
-                id, config, loop, connector, network.blocking(), picker, status, host, listener, snapshotEnded);
-        prober = new Prober(id, config, loop, connector, probePicker, host, listener);
+        appendWriter = new StreamWriter(link, StreamKind.APPEND);
+        messageWriter = new StreamWriter(link, StreamKind.MESSAGE);
+        appendReader = new StreamReader(link, StreamKind.APPEND, inboundFilter);
+        messageReader = new StreamReader(link, StreamKind.MESSAGE, inboundFilter);
+        pipeline = new Pipeline(link);
+        snapshots = new SnapshotSender(link, blocking, snapshotEnded);
+        prober = new Prober(link, probePicker);
     }
 
     long id() {
-        return id;
+        return link.peer();
     }
 
     void start() {
@@ -77,11 +56,11 @@ final class Peer {
         pipeline.stop();
         snapshots.stop();
         prober.stop();
-        status.end();
+        link.status().end();
     }
 
     void update(List<PeerUrl> urls) {
-        picker.update(urls);
+        link.picker().update(urls);
         probePicker.update(urls);
     }
 
@@ -90,10 +69,10 @@ final class Peer {
         if (pick(message)) {
             return;
         }
-        listener.sendFailed(id);
-        host.reportUnreachable(id);
+        link.listener().sendFailed(id());
+        link.host().reportUnreachable(id());
         if (message.type() == MessageType.SNAP) {
-            host.reportSnapshot(id, false);
+            link.host().reportSnapshot(id(), false);
         }
     }
 
@@ -133,6 +112,6 @@ final class Peer {
     }
 
     OptionalLong activeSinceNanos() {
-        return status.activeSinceNanos();
+        return link.status().activeSinceNanos();
     }
 }

@@ -32,9 +32,9 @@ final class PeerHeaders {
     static void introduce(HttpHeaders headers, PeerConfig config, RaftHost host) {
         presentDirectories(headers, host);
         headers.set(FROM, Long.toHexString(config.localId()));
-        headers.set(VERSION, config.version());
+        headers.set(VERSION, PeerConfig.VERSION);
         headers.set(QUOTAS, "3");
-        headers.set(MIN_CLUSTER_VERSION, config.minClusterVersion());
+        headers.set(MIN_CLUSTER_VERSION, PeerConfig.MIN_CLUSTER_VERSION);
         headers.set(CLUSTER_ID, Long.toHexString(config.clusterId()));
         if (!config.localUrls().isEmpty()) {
             headers.set(PEER_URLS, String.join(",", config.localUrls()));
@@ -66,8 +66,8 @@ final class PeerHeaders {
         long minCluster = majorMinor(headers.get(MIN_CLUSTER_VERSION, ABSENT_VERSION));
         if (server < 0
                 || minCluster < 0
-                || server < majorMinor(config.minClusterVersion())
-                || minCluster > majorMinor(config.version())) {
+                || server < majorMinor(PeerConfig.MIN_CLUSTER_VERSION)
+                || minCluster > majorMinor(PeerConfig.VERSION)) {
             return INCOMPATIBLE_VERSION;
         }
         return Long.toHexString(config.clusterId()).equals(headers.get(CLUSTER_ID)) ? null : CLUSTER_ID_MISMATCH;

@@ -77,7 +77,7 @@ public final class PeerTransport implements AutoCloseable {
                 return;
             }
             peer = new Peer(
-                    id, parsed, config, network, connector, host, inboundFilter, listener, snapshots::decrementAndGet);
+                    link(id, parsed, listener), parsed, inboundFilter, network.blocking(), snapshots::decrementAndGet);
             List<Peer> more = new ArrayList<>(peers);
             more.add(peer);
             peers = List.copyOf(more);
@@ -114,7 +114,8 @@ public final class PeerTransport implements AutoCloseable {
                 return;
             }
             List<Remote> more = new ArrayList<>(remotes);
-            more.add(new Remote(id, parsed, config, network, connector, host, listener));
+            // A remote is not counted among the active peers.
+            more.add(new Remote(link(id, parsed, PeerListener.SILENT)));
             remotes = List.copyOf(more);
         }
         log("added new remote peer", id, urls);
@@ -152,13 +153,6 @@ public final class PeerTransport implements AutoCloseable {
         if (removed != null) {
             removed.stop();
             log("removed remote peer", id, List.of());
-        }
-    }
-
-    /** Removes all peers and closes all connections to them; they can be added again. */
-    public void removeAllPeers() {
-        for (Peer peer : peers) {
-            removePeer(peer.id());
         }
     }
 
@@ -277,6 +271,11 @@ public final class PeerTransport implements AutoCloseable {
             remotes = List.copyOf(fewer);
         }
         return remote;
+    }
+
+    private PeerLink link(long id, List<PeerUrl> urls, PeerListener statusListener) {
+        PeerStatus status = new PeerStatus(id, statusListener);
+        return new PeerLink(id, config, network.loops().next(), connector, new UrlPicker(urls), status, host, listener);
     }
 
     private void log(String text, long id, List<String> urls) {

@@ -33,14 +33,8 @@ final class Pipeline {
 
     private static final int RESPONSE_BYTES_MAX = 64 << 10;
 
-    private final long peer;
-    private final PeerConfig config;
+    private final Link link;
     private final Duration limit;
-    private final EventLoop loop;
-    private final UrlPicker picker;
-    private final PeerStatus status;
-    private final RaftHost host;
-    private final PeerListener listener;
     private final ArrayBlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_MESSAGES_MAX);
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final List<HttpConnection> connections = new ArrayList<>(CONNECTIONS);
@@ -49,25 +43,11 @@ final class Pipeline {
     /** Messages delivered since the last failure. */
     private long delivered;
 
-    Pipeline(
-            long peer,
-            PeerConfig config,
-            EventLoop loop,
-            PeerConnector connector,
-            UrlPicker picker,
-            PeerStatus status,
-            RaftHost host,
-            PeerListener listener) {
-        this.peer = peer;
-        this.config = config;
-        this.loop = loop;
-        this.picker = picker;
-        this.status = status;
-        this.host = host;
-        this.listener = listener;
-        this.limit = config.dialTimeout().plus(config.readTimeout());
+    Pipeline(Link link) {
+        this.link = link;
+        this.limit = link.config().dialTimeout().plus(link.config().readTimeout());
         for (int i = 0; i < CONNECTIONS; i++) {
-            connections.add(new HttpConnection(loop, connector, RESPONSE_BYTES_MAX));
+            connections.add(new HttpConnection(link.loop(), link.connector(), RESPONSE_BYTES_MAX));
         }
     }
 
@@ -79,7 +59,7 @@ final class Pipeline {
     /** Schedules sending of the queued messages. */
     void flush() {
         if (!queue.isEmpty() && scheduled.compareAndSet(false, true)) {
-            loop.execute(() -> {
+            link.loop().execute(() -> {
                 scheduled.set(false);
                 pump();
             });
@@ -87,7 +67,7 @@ final class Pipeline {
     }
 
     void stop() {
-        loop.execute(() -> {
+        link.loop().execute(() -> {
             stopped = true;
             queue.clear();
             connections.forEach(HttpConnection::close);
@@ -107,7 +87,7 @@ final class Pipeline {
     }
 
     private void post(HttpConnection connection, Message message) {
-        PeerUrl url = picker.pick();
+        PeerUrl url = link.picker().pick();
         ByteBuf body;
         int bytes;
         try {
@@ -119,22 +99,22 @@ final class Pipeline {
             return;
         }
         HttpHeaders headers = new DefaultHttpHeaders().set("Content-Type", "application/protobuf");
-        PeerHeaders.introduce(headers, config, host);
+        PeerHeaders.introduce(headers, link.config(), link.host());
         // A proposal that arrives twice is applied twice.
         boolean idempotent = message.type() != MessageType.PROP;
         connection.request(url, HttpMethod.POST, PATH, headers, body, idempotent, limit, result -> {
             if (PostOutcome.saysRemoved(result) && !stopped) {
-                host.removedFromCluster(peer);
+                link.host().removedFromCluster(link.peer());
             }
             String failure = PostOutcome.failure(result);
             if (failure != null) {
                 failed(message, url, failure);
             } else {
                 delivered++;
-                status.activate();
-                listener.sent(peer, bytes);
+                link.status().activate();
+                link.listener().sent(link.peer(), bytes);
                 if (message.type() == MessageType.SNAP) {
-                    host.reportSnapshot(message.to(), true);
+                    link.host().reportSnapshot(message.to(), true);
                 }
             }
             // Scheduled instead of called directly: immediate failures would cause recursion.
@@ -149,18 +129,18 @@ final class Pipeline {
             return;
         }
         delivered = 0;
-        picker.unreachable(url);
-        status.deactivate("pipeline", "write", reason);
+        link.picker().unreachable(url);
+        link.status().deactivate("pipeline", "write", reason);
         LOG.atDebug()
                 .setMessage("failed to post Raft message")
-                .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                 .addKeyValue("message-type", message.type().wireName())
                 .addKeyValue("error", reason)
                 .log();
-        listener.sendFailed(peer);
-        host.reportUnreachable(message.to());
+        link.listener().sendFailed(link.peer());
+        link.host().reportUnreachable(message.to());
         if (message.type() == MessageType.SNAP) {
-            host.reportSnapshot(message.to(), false);
+            link.host().reportSnapshot(message.to(), false);
         }
     }
 }

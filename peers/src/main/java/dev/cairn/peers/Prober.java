@@ -1,7 +1,6 @@
 package dev.cairn.peers;
 
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
-import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMethod;
@@ -31,41 +30,28 @@ final class Prober {
     private static final Pattern OK = Pattern.compile("\"OK\"\\s*:\\s*true");
     private static final Pattern NOW = Pattern.compile("\"Now\"\\s*:\\s*\"([^\"]{1,64})\"");
 
-    private final long peer;
-    private final PeerConfig config;
-    private final EventLoop loop;
+    private final PeerLink link;
     private final UrlPicker picker;
-    private final RaftHost host;
-    private final PeerListener listener;
     private final HttpConnection connection;
     private @Nullable Future<?> ticks;
     private long smoothedNanos;
 
     /** @param picker used by the prober only: a URL that fails here must not affect the streams */
-    Prober(
-            long peer,
-            PeerConfig config,
-            EventLoop loop,
-            PeerConnector connector,
-            UrlPicker picker,
-            RaftHost host,
-            PeerListener listener) {
-        this.peer = peer;
-        this.config = config;
-        this.loop = loop;
+    Prober(PeerLink link, UrlPicker picker) {
+        this.link = link;
         this.picker = picker;
-        this.host = host;
-        this.listener = listener;
-        this.connection = new HttpConnection(loop, connector, RESPONSE_BYTES_MAX);
+        this.connection = new HttpConnection(link.loop(), link.connector(), RESPONSE_BYTES_MAX);
     }
 
     void start() {
-        long interval = config.probeInterval().toNanos();
-        loop.execute(() -> ticks = loop.scheduleAtFixedRate(this::probe, interval, interval, TimeUnit.NANOSECONDS));
+        long interval = link.config().probeInterval().toNanos();
+        link.loop()
+                .execute(() ->
+                        ticks = link.loop().scheduleAtFixedRate(this::probe, interval, interval, TimeUnit.NANOSECONDS));
     }
 
     void stop() {
-        loop.execute(() -> {
+        link.loop().execute(() -> {
             Future<?> running = ticks;
             if (running != null) {
                 running.cancel(false);
@@ -80,16 +66,16 @@ final class Prober {
         }
         PeerUrl url = picker.pick();
         HttpHeaders headers = new DefaultHttpHeaders();
-        PeerHeaders.introduce(headers, config, host);
+        PeerHeaders.introduce(headers, link.config(), link.host());
         long begun = System.nanoTime();
-        Duration limit = config.readTimeout();
+        Duration limit = link.config().readTimeout();
         connection.request(url, HttpMethod.GET, PATH, headers, Unpooled.EMPTY_BUFFER, true, limit, result -> {
             String failure = checkResponse(result, System.nanoTime() - begun);
             if (failure != null) {
                 picker.unreachable(url);
                 LOG.atWarn()
                         .setMessage("prober detected unhealthy status")
-                        .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                        .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                         .addKeyValue("rtt", Duration.ofNanos(smoothedNanos))
                         .addKeyValue("error", failure)
                         .log();
@@ -107,7 +93,7 @@ final class Prober {
             return "got unexpected HTTP status code " + response.status();
         }
         smoothedNanos = smoothedNanos == 0 ? nanos : (7 * smoothedNanos + nanos) / 8;
-        listener.roundTrip(peer, smoothedNanos);
+        link.listener().roundTrip(link.peer(), smoothedNanos);
         Matcher now = NOW.matcher(response.body());
         if (now.find()) {
             compareClocks(now.group(1), nanos);
@@ -128,7 +114,7 @@ final class Prober {
         if (difference.abs().compareTo(CLOCK_DIFFERENCE_WARNING.plusNanos(tripNanos / 2)) > 0) {
             LOG.atWarn()
                     .setMessage("prober found high clock drift")
-                    .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                    .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                     .addKeyValue("clock-drift", difference)
                     .addKeyValue("rtt", Duration.ofNanos(smoothedNanos))
                     .log();

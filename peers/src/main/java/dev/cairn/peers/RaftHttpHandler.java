@@ -356,7 +356,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
 
     private void introduce(HttpResponse response) {
         if (withVersion) {
-            response.headers().set(PeerHeaders.VERSION, config.version());
+            response.headers().set(PeerHeaders.VERSION, PeerConfig.VERSION);
         }
         if (withClusterId) {
             response.headers().set(PeerHeaders.CLUSTER_ID, Long.toHexString(config.clusterId()));

@@ -51,53 +51,29 @@ final class SnapshotSender {
     /** The peer may have to sync gigabytes to its disk before it responds. */
     private static final Duration RESPONSE_LIMIT = Duration.ofMinutes(5);
 
-    private final long peer;
-    private final PeerConfig config;
-    private final EventLoop loop;
-    private final PeerConnector connector;
+    private final Link link;
     private final Executor blocking;
-    private final UrlPicker picker;
-    private final PeerStatus status;
-    private final RaftHost host;
-    private final PeerListener listener;
     private final Runnable ended;
     private final ArrayDeque<SnapshotSource> waiting = new ArrayDeque<>();
     private @Nullable Transfer current;
     private boolean stopped;
 
     /** @param ended run once for each submitted snapshot */
-    SnapshotSender(
-            long peer,
-            PeerConfig config,
-            EventLoop loop,
-            PeerConnector connector,
-            Executor blocking,
-            UrlPicker picker,
-            PeerStatus status,
-            RaftHost host,
-            PeerListener listener,
-            Runnable ended) {
-        this.peer = peer;
-        this.config = config;
-        this.loop = loop;
-        this.connector = connector;
+    SnapshotSender(Link link, Executor blocking, Runnable ended) {
+        this.link = link;
         this.blocking = blocking;
-        this.picker = picker;
-        this.status = status;
-        this.host = host;
-        this.listener = listener;
         this.ended = ended;
     }
 
     void submit(SnapshotSource source) {
-        loop.execute(() -> {
+        link.loop().execute(() -> {
             waiting.add(source);
             next();
         });
     }
 
     void stop() {
-        loop.execute(() -> {
+        link.loop().execute(() -> {
             stopped = true;
             Transfer running = current;
             if (running != null) {
@@ -127,7 +103,7 @@ final class SnapshotSender {
     private final class Transfer {
         private final SnapshotSource source;
         private final Message message;
-        private final PeerUrl url = picker.pick();
+        private final PeerUrl url = link.picker().pick();
         private final byte[] chunk = new byte[CHUNK_BYTES];
         private final long begunNanos = System.nanoTime();
         private @Nullable Channel channel;
@@ -149,15 +125,15 @@ final class SnapshotSender {
 
         void start() {
             begun = true;
-            listener.snapshotSendBegun(peer);
+            link.listener().snapshotSendBegun(link.peer());
             LOG.atInfo()
                     .setMessage("sending database snapshot")
                     .addKeyValue("snapshot-index", index())
-                    .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                    .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                     .log();
-            connector
+            link.connector()
                     .connect(
-                            loop,
+                            link.loop(),
                             url,
                             pipeline -> pipeline.addLast(
                                     new HttpObjectAggregator(RESPONSE_BYTES_MAX), new ResponseHandler()))
@@ -186,7 +162,7 @@ final class SnapshotSender {
             request.headers().set("Host", url.authority());
             request.headers().set("Content-Type", "application/octet-stream");
             request.headers().set("Transfer-Encoding", "chunked");
-            PeerHeaders.introduce(request.headers(), config, host);
+            PeerHeaders.introduce(request.headers(), link.config(), link.host());
             to.write(request);
             ByteBuf head = to.alloc().ioBuffer();
             MessageStreamFormat.write(message, head);
@@ -203,23 +179,9 @@ final class SnapshotSender {
                     return;
                 }
                 sentBytes += bytes;
-                listener.sent(peer, bytes);
-                long wait = throttleNanos();
-                if (wait > 0) {
-                    loop.schedule(() -> readChunk(to), wait, TimeUnit.NANOSECONDS);
-                } else {
-                    readChunk(to);
-                }
+                link.listener().sent(link.peer(), bytes);
+                readChunk(to);
             });
-        }
-
-        private long throttleNanos() {
-            long max = config.snapshotBytesPerSecondMax();
-            if (max <= 0) {
-                return 0;
-            }
-            double due = (double) sentBytes / max * TimeUnit.SECONDS.toNanos(1);
-            return (long) due - (System.nanoTime() - begunNanos);
         }
 
         private void readChunk(Channel to) {
@@ -243,7 +205,7 @@ final class SnapshotSender {
                     }
                     int bytes = count;
                     String reason = failure;
-                    loop.execute(() -> chunkRead(to, bytes, reason));
+                    link.loop().execute(() -> chunkRead(to, bytes, reason));
                 });
             } catch (RejectedExecutionException e) {
                 jobRunning = false;
@@ -267,7 +229,7 @@ final class SnapshotSender {
 
         private void limit(Duration limit, String what) {
             stopTimer();
-            timer = loop.schedule(
+            timer = link.loop().schedule(
                     () -> fail(what + " within " + limit.toSeconds() + " s"), limit.toNanos(), TimeUnit.NANOSECONDS);
         }
 
@@ -281,7 +243,7 @@ final class SnapshotSender {
 
         void responded(HttpConnection.Result result) {
             if (PostOutcome.saysRemoved(result)) {
-                host.removedFromCluster(peer);
+                link.host().removedFromCluster(link.peer());
             }
             String failure = PostOutcome.failure(result);
             if (failure == null) {
@@ -306,30 +268,30 @@ final class SnapshotSender {
                 used.close();
             }
             if (begun) {
-                listener.snapshotSendEnded(peer, delivered, System.nanoTime() - begunNanos);
+                link.listener().snapshotSendEnded(link.peer(), delivered, System.nanoTime() - begunNanos);
             }
             if (delivered) {
-                status.activate();
+                link.status().activate();
                 LOG.atInfo()
                         .setMessage("sent database snapshot")
                         .addKeyValue("snapshot-index", index())
-                        .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                        .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                         .addKeyValue("bytes", sentBytes)
                         .log();
             } else {
                 LOG.atWarn()
                         .setMessage("failed to send database snapshot")
                         .addKeyValue("snapshot-index", index())
-                        .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                        .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                         .addKeyValue("bytes", sentBytes)
                         .addKeyValue("error", failure)
                         .log();
-                picker.unreachable(url);
-                status.deactivate("sendMsgSnap", "post", failure);
-                listener.sendFailed(peer);
-                host.reportUnreachable(message.to());
+                link.picker().unreachable(url);
+                link.status().deactivate("sendMsgSnap", "post", failure);
+                link.listener().sendFailed(link.peer());
+                link.host().reportUnreachable(message.to());
             }
-            host.reportSnapshot(message.to(), delivered);
+            link.host().reportSnapshot(message.to(), delivered);
             if (!jobRunning) {
                 release();
             }

@@ -8,7 +8,6 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
-import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.handler.codec.DecoderResult;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.FullHttpRequest;
@@ -44,15 +43,8 @@ final class StreamReader {
     private static final long REPEATED_WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final StreamKind kind;
-    private final long peer;
-    private final PeerConfig config;
-    private final EventLoop loop;
-    private final PeerConnector connector;
-    private final UrlPicker picker;
-    private final PeerStatus status;
-    private final RaftHost host;
+    private final PeerLink link;
     private final InboundFilter inboundFilter;
-    private final PeerListener listener;
 
     private boolean stopped;
     private @Nullable Channel channel;
@@ -72,35 +64,18 @@ final class StreamReader {
     private String lastWarning = "";
     private long lastWarningNanos;
 
-    StreamReader(
-            StreamKind kind,
-            long peer,
-            PeerConfig config,
-            EventLoop loop,
-            PeerConnector connector,
-            UrlPicker picker,
-            PeerStatus status,
-            RaftHost host,
-            InboundFilter inboundFilter,
-            PeerListener listener) {
+    StreamReader(PeerLink link, StreamKind kind, InboundFilter inboundFilter) {
+        this.link = link;
         this.kind = kind;
-        this.peer = peer;
-        this.config = config;
-        this.loop = loop;
-        this.connector = connector;
-        this.picker = picker;
-        this.status = status;
-        this.host = host;
         this.inboundFilter = inboundFilter;
-        this.listener = listener;
     }
 
     void start() {
-        loop.execute(this::dial);
+        link.loop().execute(this::dial);
     }
 
     void stop() {
-        loop.execute(() -> {
+        link.loop().execute(() -> {
             stopped = true;
             Channel current = channel;
             if (current != null) {
@@ -114,9 +89,9 @@ final class StreamReader {
             return;
         }
         dialledNanos = System.nanoTime();
-        PeerUrl url = picker.pick();
-        connector
-                .connect(loop, url, pipeline -> pipeline.addLast(RESPONSE, new ResponseHandler(url)))
+        PeerUrl url = link.picker().pick();
+        link.connector()
+                .connect(link.loop(), url, pipeline -> pipeline.addLast(RESPONSE, new ResponseHandler(url)))
                 .addListener(done -> {
                     if (done.isSuccess()) {
                         sendRequest(url, (Channel) done.getNow());
@@ -124,7 +99,7 @@ final class StreamReader {
                         notEstablished(url, Failures.text(done.cause()));
                         if (lost && Failures.isRefusal(done.cause())) {
                             lost = false;
-                            host.reportStopped(peer);
+                            link.host().reportStopped(link.peer());
                         }
                         redial();
                     }
@@ -143,10 +118,10 @@ final class StreamReader {
             return;
         }
         FullHttpRequest request = new DefaultFullHttpRequest(
-                HttpVersion.HTTP_1_1, HttpMethod.GET, kind.path(config.localId()), Unpooled.EMPTY_BUFFER);
+                HttpVersion.HTTP_1_1, HttpMethod.GET, kind.path(link.config().localId()), Unpooled.EMPTY_BUFFER);
         request.headers().set("Host", url.authority());
-        PeerHeaders.introduce(request.headers(), config, host);
-        request.headers().set(PeerHeaders.TO, Long.toHexString(peer));
+        PeerHeaders.introduce(request.headers(), link.config(), link.host());
+        request.headers().set(PeerHeaders.TO, Long.toHexString(link.peer()));
         // The write ends after the TLS handshake, which has a time limit of its own.
         connected.writeAndFlush(request).addListener(written -> {
             if (connected.isActive()) {
@@ -155,14 +130,15 @@ final class StreamReader {
                         .addBefore(
                                 RESPONSE,
                                 null,
-                                new ReadTimeoutHandler(config.readTimeout().toNanos(), TimeUnit.NANOSECONDS));
+                                new ReadTimeoutHandler(
+                                        link.config().readTimeout().toNanos(), TimeUnit.NANOSECONDS));
             }
         });
     }
 
     private void notEstablished(PeerUrl url, String reason) {
-        picker.unreachable(url);
-        status.deactivate(kind.title(), "dial", reason, !everEstablished);
+        link.picker().unreachable(url);
+        link.status().deactivate(kind.title(), "dial", reason, !everEstablished);
     }
 
     private void redial() {
@@ -170,8 +146,8 @@ final class StreamReader {
         if (stopped) {
             return;
         }
-        long wait = dialledNanos + config.redialInterval().toNanos() - System.nanoTime();
-        loop.schedule(this::dial, Math.max(0, wait), TimeUnit.NANOSECONDS);
+        long wait = dialledNanos + PeerConfig.REDIAL_INTERVAL.toNanos() - System.nanoTime();
+        link.loop().schedule(this::dial, Math.max(0, wait), TimeUnit.NANOSECONDS);
     }
 
     private void warn(String text) {
@@ -184,15 +160,15 @@ final class StreamReader {
         LOG.atWarn()
                 .setMessage(text)
                 .addKeyValue("stream-reader-type", kind.title())
-                .addKeyValue("local-member-id", Long.toHexString(config.localId()))
-                .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                .addKeyValue("local-member-id", Long.toHexString(link.config().localId()))
+                .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                 .log();
     }
 
     /** Handles the response on one connection. */
     private final class ResponseHandler extends ChannelInboundHandlerAdapter {
         private final PeerUrl url;
-        private final StreamDecoder decoder = kind.decoder(config.localId(), peer);
+        private final StreamDecoder decoder = kind.decoder(link.config().localId(), link.peer());
         private final StringBuilder refusal = new StringBuilder();
         private @Nullable ReceiveBuffer accumulator;
         private int code;
@@ -245,7 +221,7 @@ final class StreamReader {
                 return;
             }
             // Also for a refusal, which may tell that the peer knows the local member by another directory.
-            if (!PeerHeaders.isAdmitted(response.headers(), host)) {
+            if (!PeerHeaders.isAdmitted(response.headers(), link.host())) {
                 fail(ctx, PeerHeaders.DIRECTORY_MISMATCH);
                 return;
             }
@@ -255,12 +231,13 @@ final class StreamReader {
             accumulator = new ReceiveBuffer(ctx.alloc());
             lost = false;
             everEstablished = true;
-            status.activate();
+            link.status().activate();
             LOG.atInfo()
                     .setMessage("established TCP streaming connection with remote peer")
                     .addKeyValue("stream-reader-type", kind.title())
-                    .addKeyValue("local-member-id", Long.toHexString(config.localId()))
-                    .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                    .addKeyValue(
+                            "local-member-id", Long.toHexString(link.config().localId()))
+                    .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                     .log();
         }
 
@@ -281,7 +258,7 @@ final class StreamReader {
                         inboundFilter.deliver(message);
                     }
                 }
-                listener.received(peer, before - pending.size());
+                link.listener().received(link.peer(), before - pending.size());
                 pending.discardRead();
             } catch (MalformedMessageException e) {
                 fail(ctx, Failures.text(e));
@@ -293,11 +270,11 @@ final class StreamReader {
             switch (code) {
                 case 410 -> {
                     failure = "the member has been permanently removed from the cluster";
-                    host.removedFromCluster(peer);
+                    link.host().removedFromCluster(link.peer());
                 }
                 case 404 ->
-                    failure = "peer " + Long.toHexString(peer) + " failed to find local node "
-                            + Long.toHexString(config.localId());
+                    failure = "peer " + Long.toHexString(link.peer()) + " failed to find local node "
+                            + Long.toHexString(link.config().localId());
                 case 412 -> {
                     failure = text;
                     if (text.equals(PeerHeaders.INCOMPATIBLE_VERSION)) {
@@ -341,12 +318,14 @@ final class StreamReader {
                 LOG.atWarn()
                         .setMessage("lost TCP streaming connection with remote peer")
                         .addKeyValue("stream-reader-type", kind.title())
-                        .addKeyValue("local-member-id", Long.toHexString(config.localId()))
-                        .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                        .addKeyValue(
+                                "local-member-id",
+                                Long.toHexString(link.config().localId()))
+                        .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                         .addKeyValue("error", reason == null ? "EOF" : reason)
                         .log();
                 if (reason != null) {
-                    status.deactivate(kind.title(), "read", reason);
+                    link.status().deactivate(kind.title(), "read", reason);
                 }
             }
             redial();

@@ -38,24 +38,15 @@ final class StreamWriter {
     private static final int FIRST_BYTES = 1024;
 
     private final StreamKind kind;
-    private final long peer;
-    private final PeerConfig config;
-    private final PeerStatus status;
-    private final RaftHost host;
-    private final PeerListener listener;
+    private final PeerLink link;
     private final ArrayBlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_MESSAGES_MAX);
     private final Object lock = new Object();
     private volatile @Nullable Connection attached;
     private boolean stopped;
 
-    StreamWriter(
-            StreamKind kind, long peer, PeerConfig config, PeerStatus status, RaftHost host, PeerListener listener) {
+    StreamWriter(PeerLink link, StreamKind kind) {
+        this.link = link;
         this.kind = kind;
-        this.peer = peer;
-        this.config = config;
-        this.status = status;
-        this.host = host;
-        this.listener = listener;
     }
 
     /** Whether the peer has opened the stream. */
@@ -103,18 +94,19 @@ final class StreamWriter {
             LOG.atWarn()
                     .setMessage("closed TCP streaming connection with remote peer")
                     .addKeyValue("stream-writer-type", kind.title())
-                    .addKeyValue("local-member-id", Long.toHexString(config.localId()))
-                    .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                    .addKeyValue(
+                            "local-member-id", Long.toHexString(link.config().localId()))
+                    .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                     .log();
             before.end();
         }
         connection.start();
-        status.activate();
+        link.status().activate();
         LOG.atInfo()
                 .setMessage("established TCP streaming connection with remote peer")
                 .addKeyValue("stream-writer-type", kind.title())
-                .addKeyValue("local-member-id", Long.toHexString(config.localId()))
-                .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                .addKeyValue("local-member-id", Long.toHexString(link.config().localId()))
+                .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                 .log();
         return connection;
     }
@@ -143,12 +135,12 @@ final class StreamWriter {
             lost = dropQueue();
         }
         reportLost(lost);
-        status.deactivate(kind.title(), "write", reason);
+        link.status().deactivate(kind.title(), "write", reason);
         LOG.atWarn()
                 .setMessage("lost TCP streaming connection with remote peer")
                 .addKeyValue("stream-writer-type", kind.title())
-                .addKeyValue("local-member-id", Long.toHexString(config.localId()))
-                .addKeyValue("remote-peer-id", Long.toHexString(peer))
+                .addKeyValue("local-member-id", Long.toHexString(link.config().localId()))
+                .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                 .addKeyValue("error", reason)
                 .log();
     }
@@ -159,7 +151,7 @@ final class StreamWriter {
      */
     private void reportLost(boolean lost) {
         if (lost) {
-            host.reportUnreachable(peer);
+            link.host().reportUnreachable(link.peer());
         }
     }
 
@@ -183,7 +175,7 @@ final class StreamWriter {
         }
 
         private void start() {
-            long interval = config.heartbeatInterval().toNanos();
+            long interval = link.config().heartbeatInterval().toNanos();
             heartbeat =
                     channel.eventLoop().scheduleAtFixedRate(this::heartbeat, interval, interval, TimeUnit.NANOSECONDS);
         }
@@ -238,8 +230,10 @@ final class StreamWriter {
                 return;
             }
             if (writesInFlight > 0) {
-                if (System.nanoTime() - progressNanos > config.writeTimeout().toNanos()) {
-                    failed("no write completed within " + config.writeTimeout().toMillis() + " ms");
+                if (System.nanoTime() - progressNanos
+                        > link.config().writeTimeout().toNanos()) {
+                    failed("no write completed within "
+                            + link.config().writeTimeout().toMillis() + " ms");
                 }
                 // No heartbeat is needed: the pending data replaces it.
                 return;
@@ -259,7 +253,7 @@ final class StreamWriter {
                 writesInFlight--;
                 progressNanos = System.nanoTime();
                 if (done.isSuccess()) {
-                    listener.sent(peer, bytes);
+                    link.listener().sent(link.peer(), bytes);
                 } else {
                     failed(Failures.text(done.cause()));
                 }
@@ -268,8 +262,8 @@ final class StreamWriter {
 
         private void failed(String reason) {
             if (attached == this) {
-                listener.sendFailed(peer);
-                host.reportUnreachable(peer);
+                link.listener().sendFailed(link.peer());
+                link.host().reportUnreachable(link.peer());
             }
             closed(reason);
             channel.close();
@@ -288,7 +282,10 @@ final class StreamWriter {
                 channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT).addListener(ChannelFutureListener.CLOSE);
                 // The connection must also be closed if the peer takes no more data.
                 channel.eventLoop()
-                        .schedule(() -> channel.close(), config.writeTimeout().toNanos(), TimeUnit.NANOSECONDS);
+                        .schedule(
+                                () -> channel.close(),
+                                link.config().writeTimeout().toNanos(),
+                                TimeUnit.NANOSECONDS);
             });
         }
 

@@ -115,7 +115,7 @@ class PeerTransportTest {
                 TestMember a = new TestMember(
                         A,
                         new TestMember.Options(
-                                PeerConfig.of(A, TestMember.CLUSTER, List.of("http://127.0.0.1:2"), Duration.ZERO),
+                                new PeerConfig(A, TestMember.CLUSTER, List.of("http://127.0.0.1:2"), Duration.ZERO, Duration.ofSeconds(5), Duration.ofSeconds(5), PeerConfig.PROBE_INTERVAL),
                                 null,
                                 null,
                                 null))) {
@@ -203,9 +203,7 @@ class PeerTransportTest {
 
     @Test
     void shouldCloseAStalledStreamByTheWriteTimeoutAlone() throws IOException {
-        PeerConfig config = TestMember.config(A, TestMember.CLUSTER)
-                .withTimes(Duration.ofHours(1), Duration.ofHours(1))
-                .withWriteTimeout(Duration.ofMillis(300));
+        PeerConfig config = TestMember.config(A, TestMember.CLUSTER, Duration.ofHours(1), Duration.ofMillis(300), Duration.ofHours(1));
         try (TestMember a = new TestMember(A, new TestMember.Options(config, null, null, null));
                 ServerSocket nobody = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Socket deaf = new Socket(InetAddress.getLoopbackAddress(), a.port())) {
@@ -453,8 +451,8 @@ class PeerTransportTest {
         }
         // The first TLS handshake of a JVM is slow.
         Duration patient = Duration.ofSeconds(10);
-        PeerConfig ofA = TestMember.config(A, TestMember.CLUSTER).withTimes(patient, patient);
-        PeerConfig ofB = TestMember.config(B, TestMember.CLUSTER).withTimes(patient, patient);
+        PeerConfig ofA = TestMember.config(A, TestMember.CLUSTER, patient, patient, patient);
+        PeerConfig ofB = TestMember.config(B, TestMember.CLUSTER, patient, patient, patient);
         try (TestMember a = new TestMember(A, new TestMember.Options(ofA, null, server, client));
                 TestMember b = new TestMember(B, new TestMember.Options(ofB, null, server, client))) {
             a.transport.addPeer(B, List.of("https://127.0.0.1:" + b.port()));
@@ -471,8 +469,7 @@ class PeerTransportTest {
                 TestMember a = new TestMember(
                         A,
                         new TestMember.Options(
-                                PeerConfig.of(A, TestMember.CLUSTER, List.of("http://127.0.0.1:1"), Duration.ZERO)
-                                        .withTimes(TestMember.READ_TIMEOUT, LIMIT),
+                                new PeerConfig(A, TestMember.CLUSTER, List.of("http://127.0.0.1:1"), Duration.ZERO, TestMember.READ_TIMEOUT, TestMember.READ_TIMEOUT, LIMIT),
                                 null,
                                 null,
                                 client))) {
@@ -486,7 +483,7 @@ class PeerTransportTest {
 
     @Test
     void shouldPostOnOneConnectionUntilThatHasCarriedAFullQueue() {
-        PeerConfig patient = TestMember.config(A, TestMember.CLUSTER).withTimes(LIMIT, LIMIT);
+        PeerConfig patient = TestMember.config(A, TestMember.CLUSTER, LIMIT, LIMIT, LIMIT);
         try (TestMember a = new TestMember(A, new TestMember.Options(patient, null, null, null));
                 TestMember b = new TestMember(B)) {
             a.transport.addRemote(B, List.of(b.url()));
@@ -503,7 +500,7 @@ class PeerTransportTest {
 
     @Test
     void shouldNotPostAProposalAgainWhoseResponseIsLost() {
-        PeerConfig patient = TestMember.config(A, TestMember.CLUSTER).withTimes(LIMIT, LIMIT);
+        PeerConfig patient = TestMember.config(A, TestMember.CLUSTER, LIMIT, LIMIT, LIMIT);
         try (TestMember a = new TestMember(A, new TestMember.Options(patient, null, null, null));
                 TestMember b = new TestMember(B)) {
             a.transport.addRemote(B, List.of(b.url()));
@@ -555,20 +552,6 @@ class PeerTransportTest {
             awaiting().until(() -> source.released.get() == 1);
             assertThat(source.delivered).isTrue();
             assertThat(b.snapshotsUnderWay).hasValue(0);
-        }
-    }
-
-    @Test
-    void shouldLimitTheRateOfASnapshot() {
-        PeerConfig slow = TestMember.config(A, TestMember.CLUSTER).withSnapshotBytesPerSecondMax(2 << 20);
-        try (TestMember a = new TestMember(A, new TestMember.Options(slow, null, null, null));
-                TestMember b = new TestMember(B)) {
-            connect(a, b);
-            long begun = System.nanoTime();
-            a.transport.sendSnapshot(new TestSource(snapshot(9), new ByteArrayInputStream(new byte[1 << 20])));
-
-            awaiting().untilAsserted(() -> assertThat(a.snapshotReports).containsExactly(true));
-            assertThat(System.nanoTime() - begun).isGreaterThan(450_000_000L);
         }
     }
 

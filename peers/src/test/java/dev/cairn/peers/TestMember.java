@@ -140,8 +140,19 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
     }
 
     static PeerConfig config(long id, long cluster) {
-        return PeerConfig.of(id, cluster, List.of("http://127.0.0.1:1"), Duration.ofSeconds(1))
-                .withTimes(READ_TIMEOUT, Duration.ofMillis(100));
+        return config(id, cluster, READ_TIMEOUT, READ_TIMEOUT, Duration.ofMillis(100));
+    }
+
+    static PeerConfig config(
+            long id, long cluster, Duration readTimeout, Duration writeTimeout, Duration probeInterval) {
+        return new PeerConfig(
+                id,
+                cluster,
+                List.of("http://127.0.0.1:1"),
+                Duration.ofSeconds(1),
+                readTimeout,
+                writeTimeout,
+                probeInterval);
     }
 
     int port() {

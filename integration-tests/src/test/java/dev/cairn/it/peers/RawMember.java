@@ -117,8 +117,14 @@ final class RawMember implements RaftHost, AutoCloseable {
     /** Starts as a member that has been added to the cluster, with an empty log. */
     void join(long id, long clusterId, long other, String otherUrl) {
         PeerTransport opened = new PeerTransport(
-                PeerConfig.of(id, clusterId, List.of(url()), Duration.ofSeconds(1))
-                        .withTimes(Duration.ofSeconds(5), Duration.ofMillis(200)),
+                new PeerConfig(
+                        id,
+                        clusterId,
+                        List.of(url()),
+                        Duration.ofSeconds(1),
+                        Duration.ofSeconds(5),
+                        Duration.ofSeconds(5),
+                        Duration.ofMillis(200)),
                 new PeerNetwork(loops, NioSocketChannel.class, null, blocking, null),
                 this,
                 new Observer());

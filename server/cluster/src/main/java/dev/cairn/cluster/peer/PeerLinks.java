@@ -131,13 +131,14 @@ public final class PeerLinks implements AutoCloseable {
             PrefixQuotas quotas,
             DirectoryGuard directories) {
         long self = cluster.localId();
-        PeerConfig standard = PeerConfig.of(
+        PeerConfig peerConfig = new PeerConfig(
                 self,
                 cluster.identity().clusterId(),
                 config.initialAdvertisePeerUrls().stream().map(EtcdUrl::text).toList(),
-                Duration.ofMillis(config.electionTimeoutMillis()));
-        PeerConfig peerConfig = standard.withTimes(config.raftReadTimeout(), standard.probeInterval())
-                .withWriteTimeout(config.raftWriteTimeout());
+                Duration.ofMillis(config.electionTimeoutMillis()),
+                config.raftReadTimeout(),
+                config.raftWriteTimeout(),
+                PeerConfig.PROBE_INTERVAL);
         PeerConnections created = new PeerConnections(
                 peerConfig,
                 network,
