@@ -4,7 +4,6 @@ import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
-import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMethod;
@@ -33,7 +32,7 @@ final class Pipeline {
 
     private static final int RESPONSE_BYTES_MAX = 64 << 10;
 
-    private final Link link;
+    private final PeerLink link;
     private final Duration limit;
     private final ArrayBlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_MESSAGES_MAX);
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -43,7 +42,7 @@ final class Pipeline {
     /** Messages delivered since the last failure. */
     private long delivered;
 
-    Pipeline(Link link) {
+    Pipeline(PeerLink link) {
         this.link = link;
         this.limit = link.config().dialTimeout().plus(link.config().readTimeout());
         for (int i = 0; i < CONNECTIONS; i++) {
@@ -103,7 +102,7 @@ final class Pipeline {
         // A proposal that arrives twice is applied twice.
         boolean idempotent = message.type() != MessageType.PROP;
         connection.request(url, HttpMethod.POST, PATH, headers, body, idempotent, limit, result -> {
-            if (PostOutcome.saysRemoved(result) && !stopped) {
+            if (PostOutcome.isMemberRemoved(result) && !stopped) {
                 link.host().removedFromCluster(link.peer());
             }
             String failure = PostOutcome.failure(result);

@@ -20,7 +20,7 @@ final class PostOutcome {
     }
 
     /** Whether the response says that the sender was removed from the cluster. Not all etcd releases report it here. */
-    static boolean saysRemoved(HttpConnection.Result result) {
+    static boolean isMemberRemoved(HttpConnection.Result result) {
         return result instanceof HttpConnection.Result.Response response
                 && response.status() == 403
                 && response.body().contains(InboundFilter.Delivery.FROM_REMOVED_MEMBER.text());

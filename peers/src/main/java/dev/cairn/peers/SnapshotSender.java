@@ -7,7 +7,6 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.channel.SimpleChannelInboundHandler;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpContent;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpRequest;
@@ -51,7 +50,7 @@ final class SnapshotSender {
     /** The peer may have to sync gigabytes to its disk before it responds. */
     private static final Duration RESPONSE_LIMIT = Duration.ofMinutes(5);
 
-    private final Link link;
+    private final PeerLink link;
     private final Executor blocking;
     private final Runnable ended;
     private final ArrayDeque<SnapshotSource> waiting = new ArrayDeque<>();
@@ -59,7 +58,7 @@ final class SnapshotSender {
     private boolean stopped;
 
     /** @param ended run once for each submitted snapshot */
-    SnapshotSender(Link link, Executor blocking, Runnable ended) {
+    SnapshotSender(PeerLink link, Executor blocking, Runnable ended) {
         this.link = link;
         this.blocking = blocking;
         this.ended = ended;
@@ -229,8 +228,11 @@ final class SnapshotSender {
 
         private void limit(Duration limit, String what) {
             stopTimer();
-            timer = link.loop().schedule(
-                    () -> fail(what + " within " + limit.toSeconds() + " s"), limit.toNanos(), TimeUnit.NANOSECONDS);
+            timer = link.loop()
+                    .schedule(
+                            () -> fail(what + " within " + limit.toSeconds() + " s"),
+                            limit.toNanos(),
+                            TimeUnit.NANOSECONDS);
         }
 
         private void stopTimer() {
@@ -242,7 +244,7 @@ final class SnapshotSender {
         }
 
         void responded(HttpConnection.Result result) {
-            if (PostOutcome.saysRemoved(result)) {
+            if (PostOutcome.isMemberRemoved(result)) {
                 link.host().removedFromCluster(link.peer());
             }
             String failure = PostOutcome.failure(result);

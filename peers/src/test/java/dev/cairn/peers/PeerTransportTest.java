@@ -115,7 +115,14 @@ class PeerTransportTest {
                 TestMember a = new TestMember(
                         A,
                         new TestMember.Options(
-                                new PeerConfig(A, TestMember.CLUSTER, List.of("http://127.0.0.1:2"), Duration.ZERO, Duration.ofSeconds(5), Duration.ofSeconds(5), PeerConfig.PROBE_INTERVAL),
+                                new PeerConfig(
+                                        A,
+                                        TestMember.CLUSTER,
+                                        List.of("http://127.0.0.1:2"),
+                                        Duration.ZERO,
+                                        Duration.ofSeconds(5),
+                                        Duration.ofSeconds(5),
+                                        PeerConfig.PROBE_INTERVAL),
                                 null,
                                 null,
                                 null))) {
@@ -203,7 +210,8 @@ class PeerTransportTest {
 
     @Test
     void shouldCloseAStalledStreamByTheWriteTimeoutAlone() throws IOException {
-        PeerConfig config = TestMember.config(A, TestMember.CLUSTER, Duration.ofHours(1), Duration.ofMillis(300), Duration.ofHours(1));
+        PeerConfig config = TestMember.config(
+                A, TestMember.CLUSTER, Duration.ofHours(1), Duration.ofMillis(300), Duration.ofHours(1));
         try (TestMember a = new TestMember(A, new TestMember.Options(config, null, null, null));
                 ServerSocket nobody = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Socket deaf = new Socket(InetAddress.getLoopbackAddress(), a.port())) {
@@ -358,11 +366,11 @@ class PeerTransportTest {
     void shouldRecognizeAResponseThatReportsRemoval() {
         String removed = "{\"message\":\"cannot process message from removed member\"}";
 
-        assertThat(PostOutcome.saysRemoved(new HttpConnection.Result.Response(403, removed)))
+        assertThat(PostOutcome.isMemberRemoved(new HttpConnection.Result.Response(403, removed)))
                 .isTrue();
-        assertThat(PostOutcome.saysRemoved(new HttpConnection.Result.Response(403, "{}")))
+        assertThat(PostOutcome.isMemberRemoved(new HttpConnection.Result.Response(403, "{}")))
                 .isFalse();
-        assertThat(PostOutcome.saysRemoved(new HttpConnection.Result.Failure("EOF")))
+        assertThat(PostOutcome.isMemberRemoved(new HttpConnection.Result.Failure("EOF")))
                 .isFalse();
         assertThat(PostOutcome.failure(new HttpConnection.Result.Response(204, "")))
                 .isNull();
@@ -469,7 +477,14 @@ class PeerTransportTest {
                 TestMember a = new TestMember(
                         A,
                         new TestMember.Options(
-                                new PeerConfig(A, TestMember.CLUSTER, List.of("http://127.0.0.1:1"), Duration.ZERO, TestMember.READ_TIMEOUT, TestMember.READ_TIMEOUT, LIMIT),
+                                new PeerConfig(
+                                        A,
+                                        TestMember.CLUSTER,
+                                        List.of("http://127.0.0.1:1"),
+                                        Duration.ZERO,
+                                        TestMember.READ_TIMEOUT,
+                                        TestMember.READ_TIMEOUT,
+                                        LIMIT),
                                 null,
                                 null,
                                 client))) {

@@ -18,7 +18,6 @@ public final class PasswordHasher {
 
     public static final int COST_MIN = 4;
     public static final int COST_MAX = 31;
-    public static final int COST_DEFAULT = 10;
 
     private static final String VERSION = "2a";
     private static final int SALT_BYTES = 16;

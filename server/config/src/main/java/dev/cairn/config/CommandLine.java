@@ -111,7 +111,7 @@ public final class CommandLine {
             notices.add(Notice.fatal("discovery failed", "error", e.getMessage()));
             return new Outcome.Exit(1, "", "", notices);
         }
-        Validation.noteDefaults(given, source, notices);
+        Validation.addDefaultNotices(given, source, notices);
         ProxyVariables.ofMember(environment, new ServerConfig(given, List.of())).ifPresent(notices::add);
         return new Outcome.Start(new ServerConfig(given, notices));
     }

@@ -374,11 +374,6 @@ public final class ServerConfig {
                 : CompactionMode.REVISION;
     }
 
-    /** The text of the retention as given. */
-    public String autoCompactionRetentionText() {
-        return values.get(Options.AUTO_COMPACTION_RETENTION);
-    }
-
     /** The history to keep in periodic mode; zero or negative for no automatic compaction. */
     public Duration autoCompactionPeriod() {
         return Validation.checkedRetention(values);

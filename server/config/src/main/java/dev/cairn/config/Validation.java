@@ -503,7 +503,7 @@ final class Validation {
     }
 
     /** Sets the defaults that depend on other values. */
-    static void noteDefaults(Values values, Source source, List<Notice> notices) {
+    static void addDefaultNotices(Values values, Source source, List<Notice> notices) {
         advertiseRealHost(values, notices);
         if (discovers(values, source) && !isClusterGiven(values, source)) {
             values.put(Options.INITIAL_CLUSTER, "");

@@ -33,8 +33,8 @@ abstract class ConnectionStream {
     /** What this stream has taken of the {@link ResponseBacklog}. */
     private long countedBytes;
 
-    /** The looks of the connection since the client has taken a part of the response. */
-    private int idleLooks;
+    /** The checks of the connection since the client has taken a part of the response. */
+    private int idleChecks;
 
     /** @param contentLength length of all data together; negative if the client does not send it */
     ConnectionStream(GrpcConnection connection, int id, long contentLength) {
@@ -116,7 +116,7 @@ abstract class ConnectionStream {
         }
         sendWindow -= bytes;
         waitingBytes -= bytes;
-        idleLooks = 0;
+        idleChecks = 0;
         return writeFrame(bytes);
     }
 
@@ -127,7 +127,7 @@ abstract class ConnectionStream {
             return false;
         }
         countedBytes += bytes;
-        connection.lookLater();
+        connection.scheduleStallCheck();
         return true;
     }
 
@@ -141,15 +141,15 @@ abstract class ConnectionStream {
     /**
      * Resets the stream if its client has stopped reading and memory is short.
      *
-     * @param connectionSent whether any stream was written since the last look; then this one only waits for its turn,
+     * @param connectionSent whether any stream was written since the last check; then this one only waits for its turn,
      *     unless its own window is closed
      */
-    final void look(boolean connectionSent) {
+    final void checkStall(boolean connectionSent) {
         if (waitingBytes == 0) {
             return;
         }
-        idleLooks = connectionSent && sendWindow > 0 ? 0 : idleLooks + 1;
-        if (idleLooks > ResponseBacklog.IDLE_LOOKS) {
+        idleChecks = connectionSent && sendWindow > 0 ? 0 : idleChecks + 1;
+        if (idleChecks > ResponseBacklog.IDLE_CHECKS) {
             long more = sharedBytes();
             if (!connection.backlog().keepIdle(more)) {
                 drop();
@@ -158,7 +158,7 @@ abstract class ConnectionStream {
             countedBytes += more;
             onSharedCounted();
         }
-        connection.lookLater();
+        connection.scheduleStallCheck();
     }
 
     /** Waiting bytes that are not counted yet, because other streams may hold the same memory. */

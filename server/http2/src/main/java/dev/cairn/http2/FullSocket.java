@@ -17,7 +17,7 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
 
     private final ResponseBacklog.Share share;
     private @Nullable Future<?> timer;
-    private int looks;
+    private int checks;
     private long counted;
 
     public FullSocket(ResponseBacklog.Share share) {
@@ -28,7 +28,7 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         forget();
         if (!ctx.channel().isWritable() && ctx.channel().isActive() && timer == null) {
-            lookLater(ctx);
+            scheduleStallCheck(ctx);
         }
         ctx.fireChannelWritabilityChanged();
     }
@@ -42,22 +42,22 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
     }
 
     private void forget() {
-        looks = 0;
+        checks = 0;
         share.release(counted);
         counted = 0;
     }
 
-    private void lookLater(ChannelHandlerContext ctx) {
-        timer = ctx.executor().schedule(() -> look(ctx), ResponseBacklog.LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    private void scheduleStallCheck(ChannelHandlerContext ctx) {
+        timer = ctx.executor().schedule(() -> checkStall(ctx), ResponseBacklog.CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private void look(ChannelHandlerContext ctx) {
+    private void checkStall(ChannelHandlerContext ctx) {
         timer = null;
         Channel channel = ctx.channel();
         if (channel.isWritable() || !channel.isActive()) {
             return;
         }
-        if (++looks > ResponseBacklog.IDLE_LOOKS) {
+        if (++checks > ResponseBacklog.IDLE_CHECKS) {
             long bytes = BUFFER_BYTES + channel.bytesBeforeWritable();
             if (!share.keepIdle(bytes - counted)) {
                 // Bypasses the handlers, which would wait for the client.
@@ -66,6 +66,6 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
             }
             counted = bytes;
         }
-        lookLater(ctx);
+        scheduleStallCheck(ctx);
     }
 }

@@ -97,8 +97,8 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
     private @Nullable FrameWriter writer;
     private final Deque<ConnectionStream> queue = new ArrayDeque<>();
     private final ResponseBacklog.Share backlog;
-    private @Nullable Future<?> nextLook;
-    private boolean sentSinceLook;
+    private @Nullable Future<?> nextCheck;
+    private boolean sentSinceCheck;
     private int sendWindow = Http2.INITIAL_WINDOW;
     private int initialSendWindow = Http2.INITIAL_WINDOW;
     private boolean inTurn;
@@ -315,8 +315,8 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
         if (running != null) {
             running.cancel(false);
         }
-        if (nextLook != null) {
-            nextLook.cancel(false);
+        if (nextCheck != null) {
+            nextCheck.cancel(false);
         }
         cancelAll();
         reader.close();
@@ -789,19 +789,20 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
         return backlog;
     }
 
-    /** Has the connection look at its waiting responses, again and again until there are none. */
-    void lookLater() {
-        if (nextLook == null && !ended) {
-            nextLook = eventLoop().schedule(() -> run(this::look), ResponseBacklog.LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    /** Has the connection check its waiting responses, again and again until there are none. */
+    void scheduleStallCheck() {
+        if (nextCheck == null && !ended) {
+            nextCheck = eventLoop()
+                    .schedule(() -> run(this::checkStall), ResponseBacklog.CHECK_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    private void look() {
-        nextLook = null;
-        boolean sent = sentSinceLook;
-        sentSinceLook = false;
+    private void checkStall() {
+        nextCheck = null;
+        boolean sent = sentSinceCheck;
+        sentSinceCheck = false;
         for (ConnectionStream stream : new ArrayList<>(streams.values())) {
-            stream.look(sent);
+            stream.checkStall(sent);
         }
     }
 
@@ -815,7 +816,7 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
     /** Takes the bytes of a DATA frame off the connection's send window. */
     void sent(int bytes) {
         sendWindow -= bytes;
-        sentSinceLook = true;
+        sentSinceCheck = true;
     }
 
     void writeHeaders(int id, Metadata metadata) {

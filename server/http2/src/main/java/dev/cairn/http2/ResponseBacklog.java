@@ -13,15 +13,15 @@ import org.slf4j.LoggerFactory;
  *   <li>A connection adds a response only while it holds less than four times the room that is left. So those that hold
  *       the most are refused first, and leave room for the others.
  *   <li>While more than half of the limit is taken, responses are dropped whose client has taken nothing of them for
- *       {@link #IDLE_LOOKS} looks in a row.
+ *       {@link #IDLE_CHECKS} checks in a row.
  * </ul>
  */
 public final class ResponseBacklog {
-    /** The interval in which a connection looks at what waits. */
-    static final long LOOK_MILLIS = 1000;
+    /** The interval in which a connection checks what waits. */
+    static final long CHECK_MILLIS = 1000;
 
     /** More than one, so that a pause of this process is not held against a client. */
-    static final int IDLE_LOOKS = 3;
+    static final int IDLE_CHECKS = 3;
 
     private static final int HEAP_PARTS = 4;
     private static final int ROOM_TIMES = 4;

@@ -26,9 +26,9 @@ class FullSocketTest {
         channel.runPendingTasks();
     }
 
-    private static void pass(EmbeddedChannel channel, int looks) {
-        for (int i = 0; i < looks; i++) {
-            channel.advanceTimeBy(ResponseBacklog.LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    private static void pass(EmbeddedChannel channel, int checks) {
+        for (int i = 0; i < checks; i++) {
+            channel.advanceTimeBy(ResponseBacklog.CHECK_MILLIS, TimeUnit.MILLISECONDS);
             channel.runPendingTasks();
         }
     }
@@ -42,12 +42,12 @@ class FullSocketTest {
 
         EmbeddedChannel second = full();
         for (int i = 0; i < 10; i++) {
-            pass(second, ResponseBacklog.IDLE_LOOKS);
+            pass(second, ResponseBacklog.IDLE_CHECKS);
             second.flush();
             fill(second);
         }
         assertThat(second.isOpen()).as("while its client reads").isTrue();
-        pass(second, ResponseBacklog.IDLE_LOOKS + 1);
+        pass(second, ResponseBacklog.IDLE_CHECKS + 1);
         assertThat(second.isOpen()).isFalse();
 
         first.finishAndReleaseAll();

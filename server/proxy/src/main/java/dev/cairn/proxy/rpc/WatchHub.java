@@ -84,16 +84,6 @@ final class WatchHub {
         }
     }
 
-    /** The number of open watches on the members. */
-    int broadcasts() {
-        lock.lock();
-        try {
-            return broadcasts.values().stream().mapToInt(List::size).sum();
-        } finally {
-            lock.unlock();
-        }
-    }
-
     /**
      * Delivers events to the watcher, starting at its next revision. Also called to rejoin after the watcher was too
      * slow.

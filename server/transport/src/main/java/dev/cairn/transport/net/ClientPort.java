@@ -15,7 +15,6 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import java.io.IOException;
 import java.net.SocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -342,17 +341,7 @@ public final class ClientPort {
             server.cut();
         }
         await(FORCED_STOP_LIMIT);
-        for (Path file : socketFiles) {
-            try {
-                Files.deleteIfExists(file);
-            } catch (IOException e) {
-                LOG.atWarn()
-                        .setMessage("failed to remove socket file")
-                        .addKeyValue("path", file)
-                        .setCause(e)
-                        .log();
-            }
-        }
+        ListeningSocket.deleteFiles(socketFiles);
     }
 
     /** Waits until all connections have ended. Returns false if the limit is reached first. */

@@ -15,7 +15,6 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,15 +24,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Listeners for HTTP/1.1 only. They are bound early, so that an address in use is found early; connections are accepted
  * and wait until {@link #serve}. Confined to the main thread; the connections are handled on the {@link EventLoops}.
  */
 public final class HttpListeners {
-    private static final Logger LOG = LoggerFactory.getLogger(HttpListeners.class);
     private static final TlsRejectionLog PEERS = new TlsRejectionLog("peer");
 
     /** A connection that has not sent enough bytes to detect its protocol by then is closed. */
@@ -187,17 +183,7 @@ public final class HttpListeners {
         for (Channel listener : listeners) {
             listener.close().awaitUninterruptibly(STOP_LIMIT.toMillis());
         }
-        for (Path file : socketFiles) {
-            try {
-                Files.deleteIfExists(file);
-            } catch (IOException e) {
-                LOG.atWarn()
-                        .setMessage("failed to remove socket file")
-                        .addKeyValue("path", file)
-                        .setCause(e)
-                        .log();
-            }
-        }
+        ListeningSocket.deleteFiles(socketFiles);
     }
 
     void closeConnections(Duration grace) {

@@ -11,11 +11,18 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioChannelOption;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Opens listening sockets for the URLs of the configuration. */
 final class ListeningSocket {
+    private static final Logger LOG = LoggerFactory.getLogger(ListeningSocket.class);
+
     /** Maximum number of connections that wait to be accepted. */
     static final int BACKLOG = 4096;
 
@@ -72,6 +79,21 @@ final class ListeningSocket {
             throw ListenAddress.bindError(url, address, failure);
         }
         return bound.channel();
+    }
+
+    /** Removes the files of Unix sockets that are closed. */
+    static void deleteFiles(List<Path> socketFiles) {
+        for (Path file : socketFiles) {
+            try {
+                Files.deleteIfExists(file);
+            } catch (IOException e) {
+                LOG.atWarn()
+                        .setMessage("failed to remove socket file")
+                        .addKeyValue("path", file)
+                        .setCause(e)
+                        .log();
+            }
+        }
     }
 
     @SuppressWarnings("unchecked") // Each value in the map has the type of its option.

@@ -160,7 +160,7 @@ public final class Requesters {
      */
     public CompletionStage<Boolean> permits(HttpRequest request, boolean recursive) {
         String path = request.path().startsWith(KEYS) ? request.path().substring(KEYS.length()) : request.path();
-        boolean write = !request.method().equals("GET") && !request.method().equals("HEAD");
+        boolean write = !request.isGetOrHead();
         return identify(request)
                 .thenApply(who -> mayAccess(who, path, write, recursive))
                 .exceptionally(failure -> false);
