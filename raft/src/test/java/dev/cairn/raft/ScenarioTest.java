@@ -18,16 +18,16 @@ import org.junit.jupiter.api.TestFactory;
  * Replays scenarios and compares all output.
  *
  * <p>The scenarios of this project always run. Those of etcd's raft library run if the system property
- * {@code cairn.raft.scenarios} names the folder that contains {@code interaction}, {@code quorum} and
- * {@code confchange}. With {@code -Dcairn.raft.rewrite=true}, the actual output replaces the expected output of the
- * project's scenarios: review the changes before you keep them.
+ * {@code cairn.raft.scenarios} names the directory of the Go module {@code go.etcd.io/raft/v3}, whose version
+ * {@code integration-tests/oracle/go.mod} pins. With {@code -Dcairn.raft.rewrite=true}, the actual output replaces the
+ * expected output of the project's scenarios: review the changes before you keep them.
  */
 class ScenarioTest {
     private static final Path OWN = Path.of("src", "test", "resources", "scenarios");
 
     @TestFactory
     Stream<DynamicTest> shouldReplayOwnScenarios() {
-        return replayAll(OWN, Boolean.getBoolean("cairn.raft.rewrite"));
+        return replayAll(OWN::resolve, Boolean.getBoolean("cairn.raft.rewrite"));
     }
 
     @TestFactory
@@ -38,12 +38,12 @@ class ScenarioTest {
                     "scenarios of etcd's raft library",
                     () -> Assumptions.abort("folder not given: set -Dcairn.raft.scenarios=<folder>")));
         }
-        return replayAll(Path.of(folder), false);
+        return replayAll(kind -> Path.of(folder, kind.equals("interaction") ? "" : kind, "testdata"), false);
     }
 
-    private static Stream<DynamicTest> replayAll(Path root, boolean rewrite) {
+    private static Stream<DynamicTest> replayAll(Function<String, Path> folderOfKind, boolean rewrite) {
         return Stream.of("interaction", "quorum", "confchange")
-                .flatMap(kind -> files(root.resolve(kind)).stream()
+                .flatMap(kind -> files(folderOfKind.apply(kind)).stream()
                         .map(file -> DynamicTest.dynamicTest(
                                 kind + "/" + file.getFileName(),
                                 () -> replay(file, runner(kind).get(), rewrite))));
@@ -58,9 +58,6 @@ class ScenarioTest {
     }
 
     private static List<Path> files(Path folder) {
-        if (!Files.isDirectory(folder)) {
-            return List.of();
-        }
         try (Stream<Path> files = Files.list(folder)) {
             return files.filter(file -> file.toString().endsWith(".txt"))
                     .sorted()

@@ -102,18 +102,9 @@ class CommonSuiteTest {
         List<String> command = isolated ? concat(IN_NAMESPACE, suite) : suite;
 
         List<Run> runs = runAll(command, folder, tests, isolated ? JOBS : 1);
-        // A test may fail once: the suite gives three members that start concurrently the same few seconds on every
-        // machine. The second run has the machine for itself.
-        runs.replaceAll(first -> {
-            if (first.passed()) {
-                return first;
-            }
-            tell("once more: " + first.test() + ", after a failure of " + first.names("FAIL"));
-            return run(command, folder, first.test());
-        });
         report(runs, omissions);
         assertThat(runs.stream().filter(run -> !run.passed()).map(run -> run.test() + ": " + tail(run.result())))
-                .as("tests that failed twice")
+                .as("tests that failed")
                 .isEmpty();
     }
 
@@ -180,12 +171,8 @@ class CommonSuiteTest {
         return runs.stream().mapToInt(run -> run.names(outcome).size()).sum();
     }
 
-    @SuppressWarnings("SystemOut")
-    private static void tell(String text) {
-        System.out.println(text);
-    }
-
     /** Every run logs the counts and the reasons, including successful ones. */
+    @SuppressWarnings("SystemOut")
     private static void report(List<Run> runs, List<Omission> omissions) {
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         omissions.forEach(omission -> byReason.computeIfAbsent(omission.reason, key -> new ArrayList<>())
@@ -201,7 +188,7 @@ class CommonSuiteTest {
                 .append(": ")
                 .append(String.join(", ", left))
                 .append('\n'));
-        tell(text.toString());
+        System.out.println(text);
     }
 
     private static List<Omission> omissions() throws IOException {
