@@ -2,6 +2,7 @@ package dev.cairn.peers;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
@@ -61,8 +62,8 @@ public final class MessageFormat {
                 + field(message.to(), false)
                 + field(message.from(), false)
                 + field(message.term(), false)
-                + field(message.logTerm(), hasLogTerm(message))
-                + field(message.index(), hasIndex(message))
+                + field(message.logTerm(), hasLogPosition(message))
+                + field(message.index(), hasLogPosition(message))
                 + field(message.commit(), hasCommit(message))
                 + field(message.rejectHint(), message.reject())
                 + field(message.vote(), false);
@@ -92,8 +93,8 @@ public final class MessageFormat {
         writeField(out, 2, message.to(), false);
         writeField(out, 3, message.from(), false);
         writeField(out, 4, message.term(), false);
-        writeField(out, 5, message.logTerm(), hasLogTerm(message));
-        writeField(out, 6, message.index(), hasIndex(message));
+        writeField(out, 5, message.logTerm(), hasLogPosition(message));
+        writeField(out, 6, message.index(), hasLogPosition(message));
         List<Entry> entries = message.entries();
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
@@ -134,15 +135,7 @@ public final class MessageFormat {
     }
 
     /** Whether etcd sets the field even if it is zero: the log position of appends, votes and rejected appends. */
-    private static boolean hasLogTerm(Message message) {
-        return switch (message.type()) {
-            case APP, VOTE, PRE_VOTE -> true;
-            case APP_RESP -> message.reject();
-            default -> false;
-        };
-    }
-
-    private static boolean hasIndex(Message message) {
+    private static boolean hasLogPosition(Message message) {
         return switch (message.type()) {
             case APP, VOTE, PRE_VOTE -> true;
             case APP_RESP -> message.reject();
@@ -246,15 +239,11 @@ public final class MessageFormat {
     }
 
     private static long field(long value, boolean always) {
-        return value != 0 || always ? 1 + varintBytes(value) : 0;
+        return value != 0 || always ? 1 + CodedOutputStream.computeUInt64SizeNoTag(value) : 0;
     }
 
     private static long delimited(long bytes) {
-        return 1 + varintBytes(bytes) + bytes;
-    }
-
-    private static int varintBytes(long value) {
-        return (70 - Long.numberOfLeadingZeros(value | 1)) / 7;
+        return 1 + CodedOutputStream.computeUInt64SizeNoTag(bytes) + bytes;
     }
 
     // Reading. Each method reads up to an index of the buffer; the caller ensures that the bytes are readable.

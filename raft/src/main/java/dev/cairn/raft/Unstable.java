@@ -174,10 +174,6 @@ final class Unstable {
         entries.append(more);
     }
 
-    List<Entry> slice(long low, long high) {
-        return entries.slice(low, high);
-    }
-
     List<Entry> slice(long low, long high, long bytesMax) {
         return entries.slice(low, high, bytesMax);
     }

@@ -20,16 +20,6 @@ public final class WalDirectory {
         return Files.isDirectory(directory) && !segments(directory).isEmpty();
     }
 
-    /** Whether the segments reach back to this index, and none is missing after it. */
-    public static boolean isValid(Path directory, long index) throws IOException {
-        try {
-            segmentsFrom(directory, index);
-            return true;
-        } catch (WalException.NotFound e) {
-            return false;
-        }
-    }
-
     /**
      * Removes the oldest segments until {@code segmentsMax} are left, but none that is in use. May run on any thread,
      * concurrently with the writer.

@@ -101,29 +101,15 @@ public abstract sealed class WalException extends IOException {
      */
     public static final class Damaged extends WalException {
         private static final long serialVersionUID = 1;
-        private final transient Path file;
-        private final long offset;
 
         Damaged(Path file, long offset, String reason) {
             super("log segment " + file + " is damaged at offset " + offset + ": " + reason);
-            this.file = file;
-            this.offset = offset;
         }
 
         @Override
         public String getMessage() {
             return damage() + ". Acknowledged records may be lost, so the log is not repaired;"
                     + " see docs/operations.md#damaged-member";
-        }
-
-        /** The damaged segment. */
-        public Path file() {
-            return file;
-        }
-
-        /** The offset of the record that cannot be read. */
-        public long offset() {
-            return offset;
         }
     }
 

@@ -340,8 +340,8 @@ class WalWriterTest {
         assertThatThrownBy(() -> Logs.read(log, 10, 1))
                 .isInstanceOf(WalException.NotFound.class)
                 .hasMessageContaining("missing a segment");
-        assertThat(WalDirectory.isValid(log, 10)).isFalse();
-        assertThat(WalDirectory.isValid(log, 50)).isTrue();
+        assertThatThrownBy(() -> WalDirectory.segmentsFrom(log, 10)).isInstanceOf(WalException.NotFound.class);
+        assertThat(WalDirectory.segmentsFrom(log, 50)).isNotEmpty();
     }
 
     @Test

@@ -51,11 +51,6 @@ final class RangeIndex<E extends RangeIndex.Entry> {
         group.add(entry);
     }
 
-    boolean contains(E entry) {
-        Entry placed = entry;
-        return placed.position >= 0;
-    }
-
     /** Removes the entry. No effect if it is not in the index. */
     void remove(E entry) {
         Entry placed = entry;

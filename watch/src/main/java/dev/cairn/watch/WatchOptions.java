@@ -1,7 +1,5 @@
 package dev.cairn.watch;
 
-import java.util.concurrent.TimeUnit;
-
 /**
  * The limits of watches. Immutable.
  *
@@ -59,11 +57,6 @@ public record WatchOptions(
                 1 << 20,
                 1024,
                 1 << 20);
-    }
-
-    /** etcd's defaults. */
-    public static WatchOptions defaults() {
-        return of(TimeUnit.MINUTES.toNanos(10), 1536 << 10, Runtime.getRuntime().maxMemory());
     }
 
     private static void atLeastOne(long value, String name) {

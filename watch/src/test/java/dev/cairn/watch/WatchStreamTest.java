@@ -23,7 +23,12 @@ class WatchStreamTest {
     private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
 
     private final MemoryRevisionLog log = new MemoryRevisionLog();
-    private WatchHub hub = new WatchHub(log, WatchOptions.defaults(), new FixedHeaders(), bound -> 0, () -> {});
+    private WatchHub hub = new WatchHub(
+            log,
+            WatchOptions.of(TimeUnit.MINUTES.toNanos(10), 1536 << 10, 1L << 30),
+            new FixedHeaders(),
+            bound -> 0,
+            () -> {});
     private ManualOutput output = new ManualOutput();
     private WatchStream stream = hub.open(output);
     private int wakeUps;

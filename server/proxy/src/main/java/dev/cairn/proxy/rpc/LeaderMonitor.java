@@ -51,10 +51,6 @@ final class LeaderMonitor implements UpstreamWatch.Listener {
         opened.start();
     }
 
-    boolean isLost() {
-        return lost;
-    }
-
     /** Runs the task when the leader is lost: on any thread, possibly immediately. */
     void whenLost(Runnable task) {
         waiting.add(task);

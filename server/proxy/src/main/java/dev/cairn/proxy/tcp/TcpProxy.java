@@ -111,15 +111,6 @@ public final class TcpProxy {
         }
     }
 
-    /** Stops accepting connections; open connections continue. */
-    public void close() {
-        Channel current = listener;
-        if (current != null) {
-            current.close().awaitUninterruptibly(DIAL_LIMIT.toMillis());
-        }
-        lookups.shutdownNow();
-    }
-
     private void serve(Channel client) {
         Backend backend = backends.next();
         if (backend == null) {
