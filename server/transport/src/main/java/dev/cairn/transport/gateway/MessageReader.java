@@ -1,5 +1,6 @@
 package dev.cairn.transport.gateway;
 
+import com.google.common.base.CharMatcher;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
@@ -10,7 +11,6 @@ import com.google.protobuf.Message;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonSyntax;
 import java.io.IOException;
-import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -49,7 +50,9 @@ final class MessageReader {
 
     /** A number and whatever follows it. Like Go, this accepts an exponent without digits before further text. */
     private static final Pattern NUMBER = Pattern.compile(
-            "(-?(?:0|[1-9][0-9]*)(?:\\.[0-9]+)?)(?:([eE][-+]?[0-9]+)|[eE](?=.))?(?![-+._a-zA-Z0-9]).*", Pattern.DOTALL);
+            "(-?)(0|[1-9][0-9]*)(?:\\.([0-9]+))?(?:[eE]([-+]?[0-9]+)|[eE](?=.))?(?![-+._a-zA-Z0-9]).*", Pattern.DOTALL);
+
+    private static final CharMatcher ZERO = CharMatcher.is('0');
 
     private final Map<Descriptor, Map<String, FieldDescriptor>> fieldsByName = new ConcurrentHashMap<>();
 
@@ -205,34 +208,26 @@ final class MessageReader {
      * Returns the integer at the start of the text; null if there is none. Exponents and zero fractions are allowed.
      */
     private static @Nullable BigInteger parse(String text) {
-        if (!text.strip().equals(text)) {
-            return null;
-        }
         Matcher number = NUMBER.matcher(text);
-        if (!number.matches()) {
+        if (!text.strip().equals(text) || !number.matches()) {
             return null;
         }
-        String exponent = number.group(2);
-        String digits = number.group(1) + (exponent == null ? "" : exponent);
-        if (digits.length() <= DIGITS_MAX && digits.chars().allMatch(c -> c >= '0' && c <= '9' || c == '-')) {
-            return new BigInteger(digits);
+        // Only the significant digits are converted: that takes quadratic time, and the client chooses the length.
+        String digits = ZERO.trimTrailingFrom(number.group(2) + Objects.toString(number.group(3), ""));
+        String significant = ZERO.trimLeadingFrom(digits);
+        if (significant.isEmpty()) {
+            return BigInteger.ZERO;
         }
-        BigDecimal value;
+        long zeros = number.group(2).length() - digits.length();
         try {
-            value = new BigDecimal(digits);
+            zeros += Integer.parseInt(Objects.toString(number.group(4), "0"));
         } catch (NumberFormatException e) {
             // The exponent is out of range.
             return null;
         }
-        if (value.signum() == 0) {
-            return BigInteger.ZERO;
-        }
-        // Check the size before the conversion to digits, because the client chooses the exponent.
-        if ((long) value.precision() - value.scale() > DIGITS_MAX) {
-            return null;
-        }
-        BigDecimal shortest = value.stripTrailingZeros();
-        return shortest.scale() > 0 ? null : shortest.toBigInteger();
+        return zeros < 0 || significant.length() + zeros > DIGITS_MAX
+                ? null
+                : new BigInteger(number.group(1) + significant + "0".repeat((int) zeros));
     }
 
     /** Returns null if the text is not valid base64. */

@@ -12,6 +12,7 @@ import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -108,8 +109,9 @@ class MessageReaderTest {
     }
 
     @Test
-    void shouldAcceptLongNumbers() throws JsonFormatException {
-        String json = "{\"x\":184467440737095516160,\"limit\":7." + "0".repeat(2000) + "}";
+    @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void shouldReadLongNumbersInLinearTime() throws JsonFormatException {
+        String json = "{\"x\":184467440737095516160,\"limit\":7." + "0".repeat(3_000_000) + "}";
         assertThat(range(json).getLimit()).isEqualTo(7);
     }
 
@@ -125,9 +127,8 @@ class MessageReaderTest {
     void shouldRejectTwoFieldsOfAOneof() {
         String json = "{\"success\":[{\"request_put\":{},\"request_range\":{}}]}";
         assertThatThrownBy(() -> reader.read(json.getBytes(StandardCharsets.UTF_8), TxnRequest.getDefaultInstance()))
-                .hasMessage(
-                        "proto: ($.success[0].request_range): error parsing \"request_range\", oneof etcdserverpb.RequestOp.request"
-                                + " is already set");
+                .hasMessage("proto: ($.success[0].request_range): error parsing \"request_range\","
+                        + " oneof etcdserverpb.RequestOp.request is already set");
     }
 
     @Test
