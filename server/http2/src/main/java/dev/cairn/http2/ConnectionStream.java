@@ -107,17 +107,29 @@ abstract class ConnectionStream {
         }
     }
 
-    /** Called when the connection can send. Writes one frame of at most this many bytes and returns how many. */
-    final int writeSome(int bytesMax) {
+    /**
+     * Called when the connection can send. Writes up to {@link #weight} frames, and begins none after this many bytes.
+     * Returns the number of bytes written.
+     */
+    final int writeSome(int budget) {
         queued = false;
-        int bytes = (int) Math.min(Math.min(bytesMax, sendWindow), waitingBytes);
-        if (bytes <= 0) {
-            return 0;
+        int written = 0;
+        for (int frames = weight(); frames > 0 && written < budget; frames--) {
+            int bytes = (int) Math.min(Math.min(connection.writableNow(), sendWindow), waitingBytes);
+            if (bytes <= 0) {
+                break;
+            }
+            sendWindow -= bytes;
+            waitingBytes -= bytes;
+            idleChecks = 0;
+            written += writeFrame(bytes);
         }
-        sendWindow -= bytes;
-        waitingBytes -= bytes;
-        idleChecks = 0;
-        return writeFrame(bytes);
+        return written;
+    }
+
+    /** How many frames this stream may write before the next waiting stream of its connection. */
+    int weight() {
+        return 1;
     }
 
     /** Counts the memory of a part that begins to wait. Resets the stream and returns false if there is no room. */

@@ -427,8 +427,8 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
         flushing = true;
         try {
             do {
-                for (int room = writableNow(); room > 0 && left > 0 && !queue.isEmpty(); room = writableNow()) {
-                    left -= queue.remove().writeSome(room);
+                while (left > 0 && !queue.isEmpty() && writableNow() > 0) {
+                    left -= queue.remove().writeSome(left);
                 }
                 writer().flush();
             } while (left > 0 && !queue.isEmpty() && writableNow() > 0);

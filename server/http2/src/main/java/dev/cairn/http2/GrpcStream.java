@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Drainable;
 import io.grpc.InternalStatus;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
@@ -35,6 +36,8 @@ import org.slf4j.LoggerFactory;
  */
 final class GrpcStream extends ConnectionStream {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcStream.class);
+
+    private static final int BIDI_WEIGHT = 7;
     private static final ServerCall.Listener<Object> NO_LISTENER = new ServerCall.Listener<>() {};
 
     private final ServerStreamTracer tracer;
@@ -492,6 +495,12 @@ final class GrpcStream extends ConnectionStream {
     @Override
     boolean isSingleResponse() {
         return method.getMethodDescriptor().getType().serverSendsOneMessage();
+    }
+
+    /** A list that is slowed down takes longer, but a watch that is slowed down falls further and further behind. */
+    @Override
+    int weight() {
+        return method.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING ? BIDI_WEIGHT : 1;
     }
 
     @Override

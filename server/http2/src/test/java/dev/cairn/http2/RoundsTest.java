@@ -60,6 +60,18 @@ class RoundsTest {
     }
 
     @Test
+    void shouldPreferABidirectionalStreamWithoutStarvingOthers() {
+        greet();
+        ask(1, LENGTH / 2);
+        ask(3, "Talk", LENGTH);
+        ask(5, LENGTH / 20);
+        send();
+
+        assertThat(rounds().stream().skip(1)).allMatch(bytes -> bytes <= ROUND_MOST);
+        assertThat(server.ended).containsExactly("test.Echo/Echo OK", "test.Echo/Talk OK", "test.Echo/Echo OK");
+    }
+
+    @Test
     void shouldForgetStreamsThatAreResetWhileTheConnectionWindowIsClosed() {
         channel.pipeline().addLast(server.connections.newConnection(Attributes.EMPTY, false));
         requests.writeBytes(Http2.PREFACE);
@@ -119,7 +131,11 @@ class RoundsTest {
     }
 
     private void ask(int stream, int length) {
-        add(Http2.HEADERS, Http2.END_HEADERS, stream, Frames.block("/test.Echo/Echo"));
+        ask(stream, "Echo", length);
+    }
+
+    private void ask(int stream, String method, int length) {
+        add(Http2.HEADERS, Http2.END_HEADERS, stream, Frames.block("/test.Echo/" + method));
         byte[] message = Frames.message(length);
         for (int at = 0; at < message.length; at += REQUEST_FRAME) {
             int end = Math.min(message.length, at + REQUEST_FRAME);
