@@ -55,6 +55,12 @@ final class Backlog {
     /** The charge for a watcher's reference to an event. */
     private static final int REFERENCE_BYTES = 16;
 
+    /**
+     * The budget divided by this is reserved for watchers that hold less than that. Otherwise a watcher of large values
+     * takes all room as soon as it is free, and the others fall behind until their revisions are compacted.
+     */
+    private static final int RESERVED_FRACTION = 4;
+
     /** Every stream may always use its budget divided by this, however much all streams hold together. */
     private static final int GUARANTEED_FRACTION = 16;
 
@@ -471,7 +477,7 @@ final class Backlog {
                 if (slot.event.revision() == watcher.tailRevision) {
                     watcher.tailEvents--;
                 }
-                release(slot);
+                release(watcher, slot);
             }
             if (pending.isEmpty() && before > KEPT_QUEUE_EVENTS) {
                 watcher.pending = null;
@@ -584,7 +590,7 @@ final class Backlog {
             }
             ArrayDeque<Slot> pending = watcher.pending;
             if (pending != null) {
-                pending.forEach(this::release);
+                pending.forEach(slot -> release(watcher, slot));
                 watcher.pending = null;
             }
             watcher.tailEvents = 0;
@@ -643,9 +649,9 @@ final class Backlog {
         if (isLong) {
             watcher.longRevision = revision;
         }
-        if (isLong || (chargedBytes > budgetBytes() && !isAlone) || wouldOverdraw(event)) {
+        if (isLong || (isFullFor(watcher) && !isAlone) || wouldOverdraw(event)) {
             for (; watcher.tailEvents > 0; watcher.tailEvents--) {
-                release(pending.removeLast());
+                release(watcher, pending.removeLast());
             }
             watcher.next = revision;
             return false;
@@ -660,8 +666,15 @@ final class Backlog {
         slot.references++;
         references++;
         watcher.tailEvents++;
+        watcher.pendingBytes += event.cost();
         pending.addLast(slot);
         return true;
+    }
+
+    private boolean isFullFor(Watcher watcher) {
+        long budget = budgetBytes();
+        long reserve = budget / RESERVED_FRACTION;
+        return chargedBytes > (watcher.pendingBytes < reserve ? budget : budget - reserve);
     }
 
     /** An event may exceed the budget, but not while memory is short and the client could not take it anyway. */
@@ -676,7 +689,8 @@ final class Backlog {
         }
     }
 
-    private void release(Slot slot) {
+    private void release(Watcher watcher, Slot slot) {
+        watcher.pendingBytes -= slot.event.cost();
         slot.references--;
         references--;
         boolean last = slot.references == 0;

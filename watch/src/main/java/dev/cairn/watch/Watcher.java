@@ -58,6 +58,9 @@ final class Watcher extends RangeIndex.Entry {
 
     int tailEvents;
 
+    /** The cost of the pending events, including those that other watchers reference too. */
+    long pendingBytes;
+
     @Nullable
     ArrayDeque<Backlog.Slot> pending;
 

@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients that do not read: checks that they use bounded memory and miss no events. */
 @Timeout(60)
@@ -242,6 +244,45 @@ class SlowConsumerTest {
         runUntilIdle(roomy, output);
         assertThat(output.take()).hasSize(200).allMatch(response -> response.getEventsCount() == 1200);
         assertThat(log.reads()).isOne();
+    }
+
+    /** The client takes one response in each step, as an API server that lags with its leases and pods. */
+    @ParameterizedTest
+    @ValueSource(ints = {30, 40, 60})
+    void shouldNotStarveALightWatcherBehindAHeavyOne(int writesPerStep) {
+        WatchHub roomy =
+                new WatchHub(log, WatchOptions.of(1, 1 << 20, 1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+        ManualOutput output = new ManualOutput();
+        WatchStream stream = roomy.open(output);
+        for (String key : List.of("lease", "pod")) {
+            WatchRequest.Builder request = watch(key, false).toBuilder();
+            request.getCreateRequestBuilder().setPrevKv(true);
+            stream.onRequest(request.build());
+        }
+        output.take();
+        output.setWindow(0);
+        Change lease = Change.put("lease", "x".repeat(500));
+        Change pod = Change.put("pod", "x".repeat(12_000));
+        long[] last = new long[2];
+
+        for (int step = 0; step < 100; step++) {
+            for (int i = 0; i < 4 * writesPerStep; i++) {
+                List<Event> events = log.write(List.of(i % 4 == 0 ? pod : lease));
+                roomy.onEvents(log.currentRevision(), events);
+            }
+            if (step > 10 && output.setWindow(1)) {
+                stream.onReady();
+            }
+            runUntilIdle(roomy, output);
+            for (WatchResponse response : output.take()) {
+                last[(int) response.getWatchId()] = response.getEvents(response.getEventsCount() - 1)
+                        .getKv()
+                        .getModRevision();
+            }
+        }
+
+        assertThat(last[0]).as("leases").isGreaterThan(log.currentRevision() * 95 / 100);
+        assertThat(last[1]).as("pods, which exceed what the client takes").isGreaterThan(7000);
     }
 
     /** More than the budget of a stream. */
