@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,6 +100,37 @@ class PeerCertificatesTest {
                         "a wildcard",
                         "two hosts");
         assertThat(taken("--peer-cert-allowed-hostname=h1.invalid")).containsExactly("two hosts");
+    }
+
+    /** The doctor takes these warnings for wrong certificates. */
+    @Test
+    void shouldNotWarnOfAHandshakeThatThePeerCancels() throws GeneralSecurityException, IOException {
+        byte userCanceled = 90;
+        byte unknownCa = 48;
+        try (ServerProcess member =
+                ServerProcess.prepare(Group.ours(), directory.resolve("member")).reserve()) {
+            member.withFlags("--peer-auto-tls", "--listen-peer-urls=" + secure(member))
+                    .start();
+            for (byte[] alert : new byte[][] {{1, userCanceled}, {2, unknownCa}}) {
+                try (Socket socket =
+                        new Socket("127.0.0.1", URI.create(secure(member)).getPort())) {
+                    SSLEngine engine = SSLContext.getDefault().createSSLEngine();
+                    engine.setUseClientMode(true);
+                    ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
+                    engine.wrap(ByteBuffer.allocate(0), hello);
+                    socket.getOutputStream().write(hello.array(), 0, hello.position());
+                    assertThat(socket.getInputStream().read())
+                            .as("the start of the server's hello")
+                            .isEqualTo(22);
+                    socket.getOutputStream().write(new byte[] {21, 3, 3, 0, 2, alert[0], alert[1]});
+                    socket.shutdownOutput();
+                    socket.getInputStream().readAllBytes();
+                }
+            }
+
+            member.await("the warning", PATIENCE, () -> member.log().contains("unknown_ca"));
+            assertThat(member.log()).containsOnlyOnce("rejected connection on peer endpoint");
+        }
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import java.nio.channels.ClosedChannelException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
@@ -154,7 +155,8 @@ final class TlsHandshakeGate extends GatedDecoder {
             reason = reason.getCause();
         }
         String text = String.valueOf(reason.getMessage());
-        if (failure instanceof java.nio.channels.ClosedChannelException) {
+        // A Java client that gives up, such as a peer after its dial timeout, sends this alert before it closes.
+        if (failure instanceof ClosedChannelException || text.contains("user_canceled")) {
             refusals.logEnd(ctx.channel(), shown, text);
         } else {
             refusals.log(ctx.channel(), shown, text);
