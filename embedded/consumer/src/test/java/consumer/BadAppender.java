@@ -31,11 +31,16 @@ public final class BadAppender extends AppenderBase<ILoggingEvent> {
             node.ready().get();
             Lock lock = node.client().lock("/lock");
 
-            Thread flusher = Thread.getAllStackTraces().keySet().stream()
-                    .filter(thread -> thread.getName().equals("etcd-flush"))
+            Thread loop = Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread -> thread.getName().equals("etcd-raft"))
                     .findFirst()
                     .orElseThrow();
-            flusher.getUncaughtExceptionHandler().uncaughtException(flusher, new Error("injected"));
+            // The member takes this for an error on a thread of its own.
+            Thread failing = new Thread(() -> {
+                throw new Error("injected");
+            });
+            failing.setUncaughtExceptionHandler(loop.getUncaughtExceptionHandler());
+            failing.start();
             lock.lost().get();
             return failure.get();
         }
