@@ -1,16 +1,15 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.files.Directories;
 import dev.cairn.member.defragment.Defragmentation;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.DatabaseWriter;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -70,11 +69,6 @@ final class DefragCommand implements Callable<Integer> {
             throw e;
         }
         Files.move(copy, database, StandardCopyOption.ATOMIC_MOVE);
-        Path directory = database.toAbsolutePath().getParent();
-        if (directory != null) {
-            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-                channel.force(true);
-            }
-        }
+        Directories.syncParent(database);
     }
 }

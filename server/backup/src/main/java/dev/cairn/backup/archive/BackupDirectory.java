@@ -1,14 +1,13 @@
 package dev.cairn.backup.archive;
 
+import dev.cairn.files.Directories;
 import dev.cairn.storage.directory.Link;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -18,7 +17,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -106,19 +104,12 @@ public final class BackupDirectory {
         try {
             Files.createDirectory(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            sync(Objects.requireNonNull(directory.toAbsolutePath().getParent()));
+            Directories.syncParent(directory);
         } catch (FileAlreadyExistsException e) {
             // Another member or an earlier run has created it.
             if (!Files.isDirectory(directory)) {
                 throw e;
             }
-        }
-    }
-
-    /** Makes created, renamed and removed directory entries durable. */
-    public static void sync(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 

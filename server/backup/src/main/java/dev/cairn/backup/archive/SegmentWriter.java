@@ -1,12 +1,12 @@
 package dev.cairn.backup.archive;
 
+import dev.cairn.files.Directories;
+import dev.cairn.files.RegularFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 
 /**
  * Appends to one segment. Confined to one thread at a time. After an exception the segment must not be continued: data
@@ -26,14 +26,11 @@ public final class SegmentWriter implements AutoCloseable {
     /** Creates a segment in a prepared directory. The file and its name are durable after the first {@link #sync}. */
     public static SegmentWriter create(BackupDirectory directory, SegmentHeader header) throws IOException {
         Path file = directory.segment(header);
-        FileChannel channel = FileChannel.open(
-                file,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        FileChannel channel = RegularFiles.openPrivate(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         SegmentWriter writer = new SegmentWriter(file, channel);
         try {
             writer.write(ArchiveFormat.encode(header));
-            BackupDirectory.sync(directory.archive());
+            Directories.sync(directory.archive());
             return writer;
         } catch (IOException | RuntimeException e) {
             channel.close();
@@ -47,9 +44,7 @@ public final class SegmentWriter implements AutoCloseable {
 
     private void write(ByteBuffer from) throws IOException {
         bytes += from.remaining();
-        while (from.hasRemaining()) {
-            channel.write(from);
-        }
+        RegularFiles.writeFully(channel, from);
     }
 
     /** Makes everything appended so far durable. */

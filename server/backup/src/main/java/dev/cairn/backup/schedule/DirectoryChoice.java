@@ -1,6 +1,7 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.files.Directories;
 import dev.cairn.storage.directory.Link;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -78,7 +79,7 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
             if (!Files.exists(directory.file(link))) {
                 directory.prepare();
                 Files.write(directory.file(link), new byte[0]);
-                BackupDirectory.sync(directory.archive());
+                Directories.sync(directory.archive());
             }
         }
     }

@@ -2,6 +2,7 @@ package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.bbolt.BoltFile;
+import dev.cairn.files.Directories;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.storage.snapshot.DatabaseExport;
 import dev.cairn.storage.snapshot.DatabaseFile;
@@ -56,7 +57,7 @@ final class FullBackup {
             long revision = Math.max(1, written.revision());
             Path file = directory.full(writing.time, revision, written.applied().index(), line);
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-            BackupDirectory.sync(directory.path());
+            Directories.sync(directory.path());
             return new Result(file, writing.time, revision, written.bytes());
         } finally {
             Files.deleteIfExists(part);

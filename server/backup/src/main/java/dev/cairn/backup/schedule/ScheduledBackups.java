@@ -7,6 +7,7 @@ import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.config.UploadSettings;
+import dev.cairn.files.Directories;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.MemberIdentity;
@@ -289,7 +290,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                     .addKeyValue("file", file)
                     .log();
         }
-        BackupDirectory.sync(directory.path());
+        Directories.sync(directory.path());
         List<Full> ahead = retention.ahead(catalog.fulls());
         if (!ahead.isEmpty()) {
             LOG.atWarn()

@@ -17,15 +17,14 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.EmptiedDirectoryException;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.storage.directory.AdvertisedUrls;
+import dev.cairn.storage.directory.FoundingLog;
 import dev.cairn.storage.directory.PeerUrlComparison;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,7 +73,7 @@ final class InitialMembership {
         if (error.isPresent()) {
             throw new StartException(error.get());
         }
-        List<Member> members = members(named);
+        List<Member> members = FoundingLog.founders("initial", named, token());
         Member self = self(members);
         PeerQueries.RemoteCluster running = running(members);
         if (running != null && config.autoRepair() && hasStartedWithout(running, self)) {
@@ -116,10 +115,7 @@ final class InitialMembership {
         } catch (ConfigException e) {
             throw new DiscoveryException("discovery: invalid peer URL", e);
         }
-        if (hasDuplicate(found)) {
-            throw new StartException("discovery cluster " + InitialCluster.text(found) + " has duplicate url");
-        }
-        List<Member> members = inOrder(found);
+        List<Member> members = FoundingLog.founders("discovery", found, token());
         if (members.stream().noneMatch(member -> member.id() == self)) {
             // Founding members with the same name were merged into one.
             throw new StartException("discovery cluster " + InitialCluster.text(found)
@@ -134,7 +130,7 @@ final class InitialMembership {
         if (named.get(config.name()) == null) {
             throw unknownName();
         }
-        List<Member> members = members(named);
+        List<Member> members = FoundingLog.founders("initial", named, token());
         if (discovers()) {
             throw new StartException("discovery URL should not be set when joining existing initial cluster");
         }
@@ -219,31 +215,12 @@ final class InitialMembership {
                 "couldn't find local name \"" + config.name() + "\" in the initial cluster configuration");
     }
 
-    /** The same members, in the order of the IDs that they would have in a new cluster. */
-    private List<Member> members(Map<String, List<EtcdUrl>> named) throws StartException {
-        if (hasDuplicate(named)) {
-            throw new StartException("initial cluster " + InitialCluster.text(named) + " has duplicate url");
-        }
-        return inOrder(named);
-    }
-
-    private static boolean hasDuplicate(Map<String, List<EtcdUrl>> named) {
-        Set<String> urls = new HashSet<>();
-        return named.values().stream().flatMap(List::stream).anyMatch(url -> !urls.add(url.text()));
-    }
-
-    private List<Member> inOrder(Map<String, List<EtcdUrl>> named) {
-        String token = config.discovery()
+    /** What makes the IDs of this cluster differ from those of another one at the same URLs. */
+    private String token() {
+        return config.discovery()
                 .map(DiscoverySettings::token)
                 .or(() -> config.discoveryUrl().map(DiscoveryUrl::url))
                 .orElse(config.initialClusterToken());
-        List<Member> members = new ArrayList<>();
-        named.forEach((name, urls) -> {
-            List<String> texts = urls.stream().map(EtcdUrl::text).toList();
-            members.add(new Member(MemberIdentity.memberId(texts, token), texts, false, name, List.of()));
-        });
-        members.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
-        return members;
     }
 
     private Member self(List<Member> members) {

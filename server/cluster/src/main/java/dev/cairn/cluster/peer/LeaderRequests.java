@@ -1,12 +1,17 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
 import dev.cairn.peers.PeerClient;
+import dev.cairn.proto.EtcdError;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to the leader, and gives each up as soon as this member knows another leader. A leader that is frozen
@@ -19,29 +24,74 @@ final class LeaderRequests {
     private static final Executor SOON =
             CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run);
 
+    private final Cluster cluster;
     private final MemberStatus status;
     private final PeerClient client;
     private final Executor later;
+    private final Duration timeout;
 
-    /** @param executor runs what is due {@link #later} */
-    LeaderRequests(MemberStatus status, PeerClient client, Executor executor) {
+    /** @param executor runs the next attempt */
+    LeaderRequests(Cluster cluster, MemberStatus status, PeerClient client, Executor executor, Duration timeout) {
+        this.cluster = cluster;
         this.status = status;
         this.client = client;
         this.later = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, executor);
+        this.timeout = timeout;
     }
 
-    /** Runs a task after the pause between two attempts. */
-    void later(Runnable task) {
-        later.execute(task);
-    }
+    /** One request, which is retried with the current leader until it times out. One attempt runs at a time. */
+    abstract class Request {
+        private final String path;
+        private final Map<String, String> headers;
+        private final byte[] body;
+        private final Completion<?> completion;
+        private final long deadlineNanos = System.nanoTime() + timeout.toNanos();
 
-    /** The future fails without a response by the deadline, and when {@code leader} has been replaced. */
-    CompletableFuture<PeerClient.Reply> post(
-            long leader, String url, String path, Map<String, String> headers, byte[] body, long deadlineNanos) {
-        Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
-        CompletableFuture<PeerClient.Reply> reply = client.exchange("POST", url, path, headers, body, left);
-        cancelWhenReplaced(leader, reply);
-        return reply;
+        Request(String path, Map<String, String> headers, byte[] body, Completion<?> completion) {
+            this.path = path;
+            this.headers = headers;
+            this.body = body;
+            this.completion = completion;
+        }
+
+        /** Completes or retries the request; or returns false, to try the leader's next URL. Null is for no reply. */
+        abstract boolean onReply(String url, PeerClient.@Nullable Reply reply);
+
+        /** This member has become the leader. */
+        void serveLocally() {
+            post(cluster.view().member(cluster.localId()), 0);
+        }
+
+        void send() {
+            long leader = status.leader();
+            if (System.nanoTime() - deadlineNanos >= 0) {
+                completion.fail(leader == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
+            } else if (leader == cluster.localId()) {
+                serveLocally();
+            } else {
+                post(leader == 0 ? null : cluster.view().member(leader), 0);
+            }
+        }
+
+        void retry() {
+            later.execute(this::send);
+        }
+
+        private void post(@Nullable Member leader, int at) {
+            if (leader == null || at == leader.peerUrls().size()) {
+                retry();
+                return;
+            }
+            String url = leader.peerUrls().get(at);
+            Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
+            CompletableFuture<PeerClient.Reply> exchange = client.exchange("POST", url, path, headers, body, left);
+            cancelWhenReplaced(leader.id(), exchange);
+            exchange.whenComplete((reply, failure) -> {
+                if (!onReply(url, reply)) {
+                    post(leader, at + 1);
+                }
+            });
+        }
     }
 
     private void cancelWhenReplaced(long leader, CompletableFuture<?> reply) {

@@ -1,11 +1,10 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.identity.DirectoryGuard;
-import dev.cairn.member.loop.PeerSender;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerListener;
 import dev.cairn.peers.PeerNetwork;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe and non-blocking, except for {@link #connectTo}, which only the apply loop calls once the loops run.
  */
-public final class PeerConnections implements PeerSender, PeerActivity, AutoCloseable {
+public final class PeerConnections implements MemberEnvironment.Peers, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
 
     private final Cluster cluster;
@@ -40,6 +39,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
     private final SnapshotExchange snapshots;
     private final Runnable onRemoved;
     private final AppendTraffic traffic;
+    private final HeartbeatWatch heartbeats;
     private final QuotaFence fence;
     private final DirectoryGuard directories;
     private final PeerTransport transport;
@@ -58,6 +58,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
             SnapshotExchange snapshots,
             PeerListener listener,
             AppendTraffic traffic,
+            HeartbeatWatch heartbeats,
             QuotaFence fence,
             DirectoryGuard directories,
             Runnable onRemoved) {
@@ -68,6 +69,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         this.snapshots = snapshots;
         this.onRemoved = onRemoved;
         this.traffic = traffic;
+        this.heartbeats = heartbeats;
         this.transport = new PeerTransport(config, network, new Host(), listener);
     }
 
@@ -88,7 +90,7 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         members.forEach(member -> transport.addRemote(member.id(), member.peerUrls()));
     }
 
-    /** Connects to exactly the other members in this view from now on. */
+    @Override
     public void connectTo(Cluster.View view) {
         long self = cluster.localId();
         for (Long id : List.copyOf(known.keySet())) {
@@ -123,6 +125,9 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
 
     @Override
     public void send(List<Message> all) {
+        long now = System.nanoTime();
+        heartbeats.sending(all, now);
+        traffic.sending(all, now);
         List<Message> plain = new ArrayList<>(all.size());
         for (Message wanted : all) {
             Message message = fence.outgoing(wanted);
@@ -168,12 +173,12 @@ public final class PeerConnections implements PeerSender, PeerActivity, AutoClos
         return since.isPresent() && since.getAsLong() - nanos <= 0;
     }
 
-    /** The number of connected other members. */
+    @Override
     public int activePeers() {
         return transport.activePeers();
     }
 
-    /** The one of these members that has been connected for longest; null when none is connected. */
+    @Override
     public @Nullable Member longestActive(List<Member> members) {
         Member best = null;
         long bestSince = 0;

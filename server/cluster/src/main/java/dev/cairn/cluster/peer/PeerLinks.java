@@ -18,7 +18,6 @@ import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerNetwork;
 import dev.cairn.peers.PeerRoutes;
 import dev.cairn.peers.RaftHost.QuotaSupport;
-import dev.cairn.raft.message.Message;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.tls.PeerTls;
@@ -107,19 +106,16 @@ public final class PeerLinks implements AutoCloseable {
 
     /** Reaches the leader's lessor, on this member or another one. */
     public LeaderLessor leases(Replication replication, Leases leases) {
-        return new ForwardedLeases(
-                replication.cluster(),
-                replication.status(),
-                leases.lessor(),
-                leases.renewals(),
-                client,
-                requestThreads,
-                replication.requestTimeout());
+        return new ForwardedLeases(leases.lessor(), leases.renewals(), leaderRequests(replication));
     }
 
     /** Promotes learners through the leader. */
     public Promotion promotion(Replication replication) {
-        return new ForwardedPromotion(
+        return new ForwardedPromotion(leaderRequests(replication));
+    }
+
+    private LeaderRequests leaderRequests(Replication replication) {
+        return new LeaderRequests(
                 replication.cluster(), replication.status(), client, requestThreads, replication.requestTimeout());
     }
 
@@ -147,46 +143,12 @@ public final class PeerLinks implements AutoCloseable {
                 snapshots,
                 new PeerMeter(metrics.network, metrics.disk.backendSnapshotDurationSeconds, self),
                 traffic,
+                new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal),
                 new QuotaFence(cluster, quotas),
                 directories,
                 onRemoved);
-        HeartbeatWatch heartbeats =
-                new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal);
         connections = created;
-        return new MemberEnvironment.Peers() {
-            @Override
-            public int activePeers() {
-                return created.activePeers();
-            }
-
-            @Override
-            public @Nullable Member longestActive(List<Member> members) {
-                return created.longestActive(members);
-            }
-
-            @Override
-            public void connectTo(Cluster.View view) {
-                created.connectTo(view);
-            }
-
-            @Override
-            public void send(List<Message> messages) {
-                long now = System.nanoTime();
-                heartbeats.sending(messages, now);
-                traffic.sending(messages, now);
-                created.send(messages);
-            }
-
-            @Override
-            public boolean isActive(long memberId) {
-                return created.isActive(memberId);
-            }
-
-            @Override
-            public boolean isActiveSince(long memberId, long nanos) {
-                return created.isActiveSince(memberId, nanos);
-            }
-        };
+        return created;
     }
 
     /**

@@ -13,15 +13,21 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
+import dev.cairn.storage.check.Findings;
+import dev.cairn.storage.check.MemberCheck;
 import dev.cairn.storage.directory.FoundingLog;
+import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.recovery.DiskStorage;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.wal.WalMetadata;
 import dev.cairn.wal.WalWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -63,6 +69,7 @@ class InterruptedFirstStartTest {
         storeWithFounder(1);
         logWithFounder(1);
         assertThat(startAndStop()).isEqualTo(JOINER);
+        assertThat(problemsOfCheck()).isEmpty();
     }
 
     @Test
@@ -70,6 +77,26 @@ class InterruptedFirstStartTest {
         storeWithFounder(1);
         logWithFounder(3);
         assertThatThrownBy(this::startAndStop).hasMessageContaining("log and store are from different members");
+        assertThat(problemsOfCheck()).singleElement().asString().contains("which is not in the store");
+    }
+
+    private List<String> problemsOfCheck() throws Exception {
+        List<String> problems = new ArrayList<>();
+        try (StoppedMember member = StoppedMember.open(dataDir, Optional.empty(), Duration.ofSeconds(1))) {
+            MemberCheck.run(member, new Findings() {
+                @Override
+                public void problem(String what) {
+                    problems.add(what);
+                }
+
+                @Override
+                public void fact(String what) {}
+
+                @Override
+                public void at(String step, long done, long all) {}
+            });
+        }
+        return problems;
     }
 
     private static Member founder(long id) {
@@ -106,9 +133,7 @@ class InterruptedFirstStartTest {
                 meter,
                 Runnable::run,
                 new BootstrapServices(new PeerQueries(null), null, null, name -> {}));
-        started.state().wal().close();
-        started.state().store().close();
-        started.directory().close();
+        started.close();
         return started.state().identity();
     }
 }

@@ -2,7 +2,6 @@ package dev.cairn.member.access;
 
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthInfo;
-import dev.cairn.auth.UserTokens;
 import dev.cairn.auth.token.JwtTokens;
 import java.time.Instant;
 import java.util.function.LongSupplier;
@@ -22,21 +21,6 @@ final class JwtTokenProvider implements TokenProvider {
     }
 
     @Override
-    public UserTokens users() {
-        return UserTokens.STATELESS;
-    }
-
-    @Override
-    public String draw() {
-        return "";
-    }
-
-    @Override
-    public String assign(String drawn, long index, String username, long nowNanos) {
-        return "";
-    }
-
-    @Override
     public String finish(String assigned, String username, long revision) throws AuthException {
         return tokens.assign(new AuthInfo(username, revision), nowEpochSeconds());
     }
@@ -44,16 +28,6 @@ final class JwtTokenProvider implements TokenProvider {
     @Override
     public @Nullable AuthInfo identityOf(String token, long revision, long nowNanos) {
         return tokens.identityOf(token, nowEpochSeconds());
-    }
-
-    @Override
-    public long indexOf(String token) {
-        return -1;
-    }
-
-    @Override
-    public int doWork(long nowNanos) {
-        return 0;
     }
 
     /** Signed times use the wall clock, which is common to all members. */

@@ -8,21 +8,28 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates and verifies the tokens of this cluster. A token is created in three steps: the member that received the
  * request draws the random part, every member assigns the token when it applies the entry, and the first member
- * finishes it. Thread-safe, except that each step is confined as described there.
+ * finishes it. Thread-safe, except that each step is confined as described there. The defaults are for tokens that
+ * members do not store.
  */
 public interface TokenProvider {
     /** Receives the users whose tokens have become invalid. */
-    UserTokens users();
+    default UserTokens users() {
+        return UserTokens.STATELESS;
+    }
 
     /** Returns the part of the token that the proposal contains. Any thread. */
-    String draw();
+    default String draw() {
+        return "";
+    }
 
     /**
      * Stores the token, if members have to store it, when its entry is applied. Apply loop only.
      *
      * @return the token so far
      */
-    String assign(String drawn, long index, String username, long nowNanos);
+    default String assign(String drawn, long index, String username, long nowNanos) {
+        return "";
+    }
 
     /**
      * Completes the token for the client. May take some milliseconds.
@@ -46,8 +53,12 @@ public interface TokenProvider {
      * The index of the entry that creates the token, which this member must have applied to know it; -1 when there is
      * none.
      */
-    long indexOf(String token);
+    default long indexOf(String token) {
+        return -1;
+    }
 
     /** Drops expired tokens. Called by one duty, about once a second. */
-    int doWork(long nowNanos);
+    default int doWork(long nowNanos) {
+        return 0;
+    }
 }

@@ -1,17 +1,12 @@
 package dev.cairn.member.identity;
 
 import dev.cairn.files.Directories;
+import dev.cairn.files.RegularFiles;
 import dev.cairn.member.membership.MemberIdentity;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -115,20 +110,7 @@ public final class DirectoryIdFile {
 
     /** Replaces the content durably. */
     void write(Content content) throws IOException {
-        Path temporary = directory.resolve(NAME + ".tmp");
-        Files.deleteIfExists(temporary);
-        try (FileChannel channel = FileChannel.open(
-                temporary,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-            ByteBuffer bytes = StandardCharsets.UTF_8.encode(text(clusterId, content));
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
-            channel.force(true);
-        }
-        Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
-        Directories.sync(directory);
+        RegularFiles.replace(directory.resolve(NAME), text(clusterId, content).getBytes(StandardCharsets.UTF_8));
     }
 
     private static String text(long clusterId, Content content) {

@@ -3,20 +3,17 @@ package dev.cairn.member.repair;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
 import dev.cairn.files.FileFailures;
+import dev.cairn.files.RegularFiles;
 import dev.cairn.files.RetiredFile;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.wal.WalDirectory;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,17 +73,7 @@ public class RepairFiles {
     }
 
     public void save(RepairRecord record) throws IOException {
-        Path temporary = member.resolve(RECORD + ".tmp");
-        try (FileChannel file = FileChannel.open(
-                temporary, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
-            ByteBuffer bytes = ByteBuffer.wrap(RepairFormat.encode(record));
-            while (bytes.hasRemaining()) {
-                file.write(bytes);
-            }
-            file.force(true);
-        }
-        Files.move(temporary, member.resolve(RECORD), StandardCopyOption.ATOMIC_MOVE);
-        Directories.sync(member);
+        RegularFiles.replace(member.resolve(RECORD), RepairFormat.encode(record));
     }
 
     /** The directory IDs beside the log if the member has served from it; otherwise empty. */
@@ -137,7 +124,7 @@ public class RepairFiles {
                 delete(old);
             } else if (Files.exists(old)) {
                 Files.move(old, old.resolveSibling(old.getFileName() + "." + MemberIdentity.hex(newId)));
-                syncParent(old);
+                Directories.syncParent(old);
             }
         }
     }
@@ -158,7 +145,7 @@ public class RepairFiles {
         Directories.sync(member);
         if (Files.exists(wal)) {
             move(wal, walAside);
-            syncParent(wal);
+            Directories.syncParent(wal);
         }
     }
 
@@ -214,7 +201,7 @@ public class RepairFiles {
                 delete(entry);
             }
             Files.delete(path);
-            syncParent(path);
+            Directories.syncParent(path);
         } else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
             RetiredFile.deleteIfExists(path);
         } else {
@@ -222,19 +209,7 @@ public class RepairFiles {
         }
     }
 
-    private static void syncParent(Path path) throws IOException {
-        Path parent = path.toAbsolutePath().getParent();
-        if (parent != null) {
-            Directories.sync(parent);
-        }
-    }
-
     private static List<Path> list(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.sorted().toList();
-        }
+        return Files.isDirectory(directory) ? Directories.list(directory) : List.of();
     }
 }

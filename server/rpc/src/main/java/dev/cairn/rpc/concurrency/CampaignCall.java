@@ -66,18 +66,11 @@ final class CampaignCall extends Contender<CampaignResponse> {
 
     @Override
     void leave(Runnable then) {
-        calls.call(KVGrpc.getTxnMethod(), Elections.resigning(key, revision), new Reply<TxnResponse>() {
-            @Override
-            public void complete(TxnResponse response) {
-                then.run();
-            }
-
-            @Override
-            public void fail(Status status) {
-                // The key is deleted when its lease expires.
-                then.run();
-            }
-        });
+        // After a failure, the key is deleted when its lease expires.
+        calls.call(
+                KVGrpc.getTxnMethod(),
+                Elections.resigning(key, revision),
+                Reply.of(response -> then.run(), status -> then.run()));
     }
 
     @Override

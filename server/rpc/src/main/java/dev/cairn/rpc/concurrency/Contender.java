@@ -150,17 +150,7 @@ abstract class Contender<R> {
         state = State.ENTERING;
         lease = opened;
         key = Keys.contender(name, opened);
-        calls.call(KVGrpc.getTxnMethod(), entering(), new Reply<TxnResponse>() {
-            @Override
-            public void complete(TxnResponse response) {
-                placed(response);
-            }
-
-            @Override
-            public void fail(Status status) {
-                Contender.this.fail(status);
-            }
-        });
+        calls.call(KVGrpc.getTxnMethod(), entering(), Reply.of(this::placed, this::fail));
     }
 
     private void placed(TxnResponse response) {

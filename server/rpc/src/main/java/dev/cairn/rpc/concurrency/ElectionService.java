@@ -20,6 +20,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** {@code v3electionpb.Election}. Thread-safe. No call blocks a thread, however long it waits. */
@@ -44,50 +45,37 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             return;
         }
         LeaderKey leader = request.getLeader();
+        Reply<TxnResponse> reply = ClientCalls.answering(
+                call,
+                txn -> ProclaimResponse.newBuilder().setHeader(txn.getHeader()).build());
         transact(
                 leader,
                 lease -> Elections.proclaiming(leader.getKey(), leader.getRev(), request.getValue(), lease),
-                new Reply<>() {
-                    @Override
-                    public void complete(TxnResponse response) {
-                        if (!response.getSucceeded()) {
-                            fail(EtcdError.ELECTION_NOT_LEADER.status());
-                        } else if (!ClientCalls.isCancelled(call)) {
-                            call.onNext(ProclaimResponse.newBuilder()
-                                    .setHeader(response.getHeader())
-                                    .build());
-                            call.onCompleted();
-                        }
-                    }
-
-                    @Override
-                    public void fail(Status status) {
-                        ClientCalls.refuse(call, ErrorTranslation.ofInner(status));
-                    }
-                });
+                onlyIf(TxnResponse::getSucceeded, EtcdError.ELECTION_NOT_LEADER, reply));
     }
 
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> call) {
-        calls.get().call(KVGrpc.getRangeMethod(), Keys.first(request.getName()), new Reply<RangeResponse>() {
-            @Override
-            public void complete(RangeResponse response) {
-                if (response.getKvsCount() == 0) {
-                    fail(EtcdError.ELECTION_NO_LEADER.status());
-                } else if (!ClientCalls.isCancelled(call)) {
-                    call.onNext(LeaderResponse.newBuilder()
-                            .setHeader(response.getHeader())
-                            .setKv(response.getKvs(0))
-                            .build());
-                    call.onCompleted();
-                }
-            }
+        Reply<RangeResponse> reply = ClientCalls.answering(
+                call,
+                range -> LeaderResponse.newBuilder()
+                        .setHeader(range.getHeader())
+                        .setKv(range.getKvs(0))
+                        .build());
+        Reply<RangeResponse> checked = onlyIf(range -> range.getKvsCount() > 0, EtcdError.ELECTION_NO_LEADER, reply);
+        calls.get().call(KVGrpc.getRangeMethod(), Keys.first(request.getName()), checked);
+    }
 
-            @Override
-            public void fail(Status status) {
-                ClientCalls.refuse(call, ErrorTranslation.ofInner(status));
-            }
-        });
+    private static <R> Reply<R> onlyIf(Predicate<R> condition, EtcdError otherwise, Reply<R> reply) {
+        return Reply.of(
+                response -> {
+                    if (condition.test(response)) {
+                        reply.complete(response);
+                    } else {
+                        reply.fail(otherwise.status());
+                    }
+                },
+                reply::fail);
     }
 
     @Override

@@ -2,7 +2,6 @@ package dev.cairn.rpc.concurrency;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
-import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -11,7 +10,6 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.v3lockpb.LockRequest;
 import dev.cairn.proto.v3lockpb.LockResponse;
-import io.grpc.Status;
 
 /**
  * {@code Lock}. A free lock is taken with one transaction, which also returns the current holder. Confined to the event
@@ -49,18 +47,11 @@ final class LockCall extends Contender<LockResponse> {
 
     @Override
     void leave(Runnable then) {
-        calls.call(KVGrpc.getDeleteRangeMethod(), Keys.deletion(key), new Reply<DeleteRangeResponse>() {
-            @Override
-            public void complete(DeleteRangeResponse response) {
-                then.run();
-            }
-
-            @Override
-            public void fail(Status status) {
-                // The key is deleted when its lease expires.
-                then.run();
-            }
-        });
+        // After a failure, the key is deleted when its lease expires.
+        calls.call(
+                KVGrpc.getDeleteRangeMethod(),
+                Keys.deletion(key),
+                Reply.of(response -> then.run(), status -> then.run()));
     }
 
     @Override

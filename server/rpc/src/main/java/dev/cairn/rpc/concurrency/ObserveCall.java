@@ -13,6 +13,7 @@ import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.proto.v3electionpb.LeaderResponse;
 import io.grpc.Status;
 import java.util.ArrayDeque;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,30 +77,21 @@ final class ObserveCall {
     }
 
     private void readLeader() {
-        calls.call(KVGrpc.getRangeMethod(), Keys.first(name), new Reply<RangeResponse>() {
-            @Override
-            public void complete(RangeResponse response) {
-                if (!ended) {
-                    looked(response);
-                }
-            }
-
-            @Override
-            public void fail(Status status) {
-                end(status);
-            }
-        });
+        calls.call(KVGrpc.getRangeMethod(), Keys.first(name), Reply.of(this::onLeaderRead, this::end));
     }
 
-    private void looked(RangeResponse response) {
+    private void onLeaderRead(RangeResponse response) {
+        if (ended) {
+            return;
+        }
         ResponseHeader header = response.getHeader();
         if (response.getKvsCount() == 0) {
             RangeRequest all = Keys.contenders(name).build();
             WatchCreateRequest.Builder request =
                     WatchCreateRequest.newBuilder().setKey(all.getKey()).setRangeEnd(all.getRangeEnd());
-            watch(request.setStartRevision(header.getRevision()).build(), this::awaited);
+            watch(request.setStartRevision(header.getRevision()).build(), this::onCandidateEvents);
         } else {
-            sendAndFollow(header, response.getKvs(0));
+            sendAndWatch(header, response.getKvs(0));
         }
     }
 
@@ -107,12 +99,12 @@ final class ObserveCall {
      * Deletions are ignored: they belong to candidates that left before there was a leader. The first put elects the
      * leader.
      */
-    private void awaited(WatchResponse response) {
+    private void onCandidateEvents(WatchResponse response) {
         for (Event event : response.getEventsList()) {
             if (event.getType() == Event.EventType.PUT) {
                 endWatch();
                 KeyValue leader = event.getKv();
-                sendAndFollow(
+                sendAndWatch(
                         response.getHeader().toBuilder()
                                 .setRevision(leader.getModRevision())
                                 .build(),
@@ -123,16 +115,16 @@ final class ObserveCall {
         wantNext();
     }
 
-    private void sendAndFollow(ResponseHeader header, KeyValue leader) {
+    private void sendAndWatch(ResponseHeader header, KeyValue leader) {
         queue(header, leader);
         WatchCreateRequest request = WatchCreateRequest.newBuilder()
                 .setKey(leader.getKey())
                 .setStartRevision(header.getRevision() + 1)
                 .build();
-        sendThen(() -> watch(request, this::followed));
+        sendThen(() -> watch(request, this::onLeaderEvents));
     }
 
-    private void followed(WatchResponse response) {
+    private void onLeaderEvents(WatchResponse response) {
         for (Event event : response.getEventsList()) {
             if (event.getType() == Event.EventType.DELETE) {
                 endWatch();
@@ -144,11 +136,7 @@ final class ObserveCall {
         sendThen(this::wantNext);
     }
 
-    private interface Follower {
-        void onEvents(WatchResponse response);
-    }
-
-    private void watch(WatchCreateRequest request, Follower follower) {
+    private void watch(WatchCreateRequest request, Consumer<WatchResponse> onEvents) {
         watch = calls.watch(request, new MemberCalls.WatchListener() {
             @Override
             public void onResponse(WatchResponse response) {
@@ -161,7 +149,7 @@ final class ObserveCall {
                 } else if (response.getCanceled()) {
                     end(ErrorTranslation.ofWatch(response));
                 } else {
-                    follower.onEvents(response);
+                    onEvents.accept(response);
                 }
             }
 

@@ -43,7 +43,7 @@ final class PredecessorWait {
             @Override
             public void complete(RangeResponse response) {
                 if (!cancelled) {
-                    looked(response);
+                    onRange(response);
                 }
             }
 
@@ -66,7 +66,7 @@ final class PredecessorWait {
         endWatch();
     }
 
-    private void looked(RangeResponse response) {
+    private void onRange(RangeResponse response) {
         if (response.getKvsCount() == 0) {
             gone.run();
             return;
@@ -81,7 +81,7 @@ final class PredecessorWait {
             @Override
             public void onResponse(WatchResponse events) {
                 if (!cancelled) {
-                    watched(events);
+                    onEvents(events);
                 }
             }
 
@@ -96,7 +96,7 @@ final class PredecessorWait {
         opened.next();
     }
 
-    private void watched(WatchResponse response) {
+    private void onEvents(WatchResponse response) {
         boolean deleted =
                 response.getEventsList().stream().anyMatch(event -> event.getType() == Event.EventType.DELETE);
         // Compaction may overtake a new watch. The predecessor is then read again.

@@ -1,6 +1,7 @@
 package dev.cairn.rpc.concurrency;
 
 import io.grpc.Status;
+import java.util.function.Consumer;
 
 /**
  * Receives the result of an inner call: one of the two methods is called, once, on the event loop of the outer call.
@@ -9,4 +10,18 @@ public interface Reply<R> {
     void complete(R response);
 
     void fail(Status status);
+
+    static <R> Reply<R> of(Consumer<? super R> onResponse, Consumer<Status> onFailure) {
+        return new Reply<>() {
+            @Override
+            public void complete(R response) {
+                onResponse.accept(response);
+            }
+
+            @Override
+            public void fail(Status status) {
+                onFailure.accept(status);
+            }
+        };
+    }
 }

@@ -1,7 +1,6 @@
 package dev.cairn.rpc.concurrency;
 
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
-import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import io.grpc.Status;
 import java.util.function.Consumer;
@@ -41,17 +40,8 @@ final class Session {
         }
         LeaseGrantRequest request =
                 LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build();
-        calls.call(LeaseGrpc.getLeaseGrantMethod(), request, new Reply<LeaseGrantResponse>() {
-            @Override
-            public void complete(LeaseGrantResponse granted) {
-                opened.accept(granted.getID());
-            }
-
-            @Override
-            public void fail(Status status) {
-                failed.accept(status);
-            }
-        });
+        calls.call(
+                LeaseGrpc.getLeaseGrantMethod(), request, Reply.of(granted -> opened.accept(granted.getID()), failed));
     }
 
     /** The call begins to wait, so a granted lease must be kept alive. */

@@ -1,5 +1,6 @@
 package dev.cairn.storage.check;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
@@ -13,6 +14,7 @@ import dev.cairn.mvcc.inspection.StoreInspection;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.directory.LogTail;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapStore;
@@ -59,7 +61,7 @@ public final class MemberCheck {
             compare(log, applied);
         }
         if (log != null && member.hasStore() && applied != null) {
-            membership(log.contents().metadata(), applied);
+            membership(log.contents().metadata(), log.reading().tail, applied);
         }
     }
 
@@ -132,18 +134,24 @@ public final class MemberCheck {
     /** Counts the entries and finds the term of one of them. */
     private static final class Reading implements EntrySink {
         private final long wanted;
+
+        /** Keeps no entries. */
+        final LogTail tail;
+
         long entries;
 
         /** The term of the last entry that the store includes; 0 when the log does not contain it. */
         long termOfWanted;
 
-        Reading(long wanted) {
+        Reading(SnapshotMetadata start, long wanted) {
+            tail = new LogTail(start, new AppliedState(Long.MAX_VALUE, 0, ByteString.EMPTY), 0);
             this.wanted = wanted;
         }
 
         @Override
         public void entry(Entry entry) {
             entries++;
+            tail.entry(entry);
             if (entry.index() <= wanted) {
                 termOfWanted = entry.index() == wanted ? entry.term() : 0;
             }
@@ -151,6 +159,7 @@ public final class MemberCheck {
 
         @Override
         public void restart() {
+            tail.restart();
             termOfWanted = 0;
         }
     }
@@ -166,7 +175,7 @@ public final class MemberCheck {
             findings.at("log", 0, 1);
             List<SnapshotMetadata> recorded = WalReader.validSnapshots(place);
             SnapshotMetadata start = recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.get(recorded.size() - 1);
-            Reading reading = new Reading(appliedIndex);
+            Reading reading = new Reading(start, appliedIndex);
             WalContents contents;
             try (WalReader reader = WalReader.open(place, start.index(), start.term())) {
                 contents = reader.read(reading);
@@ -233,14 +242,13 @@ public final class MemberCheck {
     }
 
     /** Checks that the member belongs to its own cluster. */
-    private void membership(WalMetadata metadata, AppliedState applied) {
+    private void membership(WalMetadata metadata, LogTail tail, AppliedState applied) {
         try (MvccStore store = member.openStore()) {
             Cluster.View view = new Cluster(new MemberIdentity(metadata.clusterId(), metadata.nodeId()), store).view();
-            if (applied.index() > 0 && view.member(metadata.nodeId()) == null) {
-                findings.problem(
-                        view.removed().contains(metadata.nodeId())
-                                ? "according to the store, " + metadata + " has been removed"
-                                : "the WAL belongs to " + metadata + ", which is not in the store");
+            if (view.removed().contains(metadata.nodeId())) {
+                findings.problem("according to the store, " + metadata + " has been removed");
+            } else if (applied.index() > 0 && !tail.belongsTo(view, metadata.nodeId())) {
+                findings.problem("the WAL belongs to " + metadata + ", which is not in the store");
             }
             findings.fact("members: " + view.members().size() + ", cluster version "
                     + (view.version() == null ? "not decided" : view.version()));

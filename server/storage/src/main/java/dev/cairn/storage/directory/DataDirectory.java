@@ -2,13 +2,13 @@ package dev.cairn.storage.directory;
 
 import dev.cairn.files.FileFailures;
 import dev.cairn.files.FileOwner;
+import dev.cairn.files.RegularFiles;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
 import dev.cairn.storage.install.StoreRecovery;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,10 +69,8 @@ public final class DataDirectory implements AutoCloseable {
             Path member = createPrivate(memberDir);
             createPrivate(member.resolve("snap"));
             createPrivate(member.resolve("lmdb"));
-            FileChannel file = FileChannel.open(
-                    member.resolve("lock"),
-                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            FileChannel file = RegularFiles.openPrivate(
+                    member.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             DataDirectory directory = new DataDirectory(member, walDir, file, await(file, member));
             if (Files.exists(member.resolve(RECOVERING))) {
                 directory.close();
@@ -89,12 +87,7 @@ public final class DataDirectory implements AutoCloseable {
     public static DataDirectory openNow(Path dataDir, Path memberDir, Path walDir) throws StartException, IOException {
         FileChannel file =
                 FileChannel.open(memberDir.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        FileLock lock = null;
-        try {
-            lock = file.tryLock();
-        } catch (OverlappingFileLockException e) {
-            // Another thread of this process holds the lock.
-        }
+        FileLock lock = RegularFiles.tryLock(file);
         if (lock == null) {
             file.close();
             throw new StartException(dataDir + " is in use by a server; stop it first");
@@ -177,12 +170,7 @@ public final class DataDirectory implements AutoCloseable {
         long started = System.nanoTime();
         boolean noticed = false;
         while (true) {
-            FileLock lock = null;
-            try {
-                lock = file.tryLock();
-            } catch (OverlappingFileLockException e) {
-                // Another server in this process holds the lock. Wait for it in the same way.
-            }
+            FileLock lock = RegularFiles.tryLock(file);
             if (lock != null) {
                 return lock;
             }

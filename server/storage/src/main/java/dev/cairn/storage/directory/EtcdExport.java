@@ -1,5 +1,6 @@
 package dev.cairn.storage.directory;
 
+import dev.cairn.files.Directories;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
@@ -24,13 +25,10 @@ import dev.cairn.wal.WalReader;
 import dev.cairn.wal.WalRepair;
 import dev.cairn.wal.WalWriter;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,12 +105,12 @@ public final class EtcdExport {
                 applied = DatabaseExport.write(store, temporary, progress);
                 revision = store.currentRevision();
                 Files.move(temporary, database, StandardCopyOption.ATOMIC_MOVE);
-                sync(snap);
+                Directories.sync(snap);
             }
             Path setAside = member.resolve(SET_ASIDE);
-            remove(setAside);
+            Directories.deleteTree(setAside);
             Files.move(lmdb, setAside, StandardCopyOption.ATOMIC_MOVE);
-            sync(member);
+            Directories.sync(member);
             return new Result(
                     database, applied, revision, setAside, version == null ? null : ServerVersion.require(version));
         }
@@ -158,23 +156,6 @@ public final class EtcdExport {
                         new HardState(logged.term(), logged.vote(), Math.max(logged.commit(), applied.index())));
                 writer.saveSnapshot(place);
             }
-        }
-    }
-
-    private static void remove(Path directory) throws IOException {
-        if (Files.isDirectory(directory)) {
-            try (Stream<Path> files = Files.list(directory)) {
-                for (Path file : files.toList()) {
-                    Files.delete(file);
-                }
-            }
-            Files.delete(directory);
-        }
-    }
-
-    private static void sync(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 }

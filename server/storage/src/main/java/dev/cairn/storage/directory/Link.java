@@ -1,12 +1,11 @@
 package dev.cairn.storage.directory;
 
 import dev.cairn.files.Directories;
+import dev.cairn.files.RegularFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -94,10 +93,7 @@ public record Link(Kind kind, String directory, Instant time, long revision) {
 
     /** Keeps this link in the directory of a log, durably. */
     public void store(Path log) throws IOException {
-        Path file = Files.writeString(log.resolve(FILE), name() + '\n');
-        try (FileChannel written = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            written.force(true);
-        }
+        RegularFiles.sync(Files.writeString(log.resolve(FILE), name() + '\n'));
         Directories.sync(log);
     }
 }

@@ -1,6 +1,7 @@
 package dev.cairn.storage.directory;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.member.membership.Cluster;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.ConfState;
@@ -84,10 +85,14 @@ public final class LogTail implements EntrySink {
                 && (first.index() + retained <= applied.index() || bytes > bytesMax);
     }
 
-    /** The ID of a member of the cluster at the start of the log; 0 if the log names none. */
-    public long earliestMember() {
+    /** Whether this log, which the given member has written, is from the cluster of a store. */
+    public boolean belongsTo(Cluster.View stored, long writer) {
+        // A member that joins applies the entries before its own addition, and may end among them.
         IdSet voters = start.confState().voters();
-        return voters.isEmpty() ? founder : voters.get(0);
+        long earliest = voters.isEmpty() ? founder : voters.get(0);
+        return stored.member(writer) != null
+                || stored.member(earliest) != null
+                || stored.removed().contains(earliest);
     }
 
     /** The place of the entry before the first one that is kept. */

@@ -8,11 +8,9 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * A new cluster that starts from a snapshot, and this member's identity in it. Each member is restored separately, with
@@ -46,22 +44,13 @@ public record RestoredCluster(MemberIdentity identity, List<Member> members) {
         if (error.isPresent()) {
             throw new StartException(error.get());
         }
-        Set<String> urls = new HashSet<>();
-        if (named.values().stream().flatMap(List::stream).anyMatch(url -> !urls.add(url.text()))) {
-            throw new StartException("initial cluster " + InitialCluster.text(named) + " has duplicate url");
-        }
-        List<Member> members = new ArrayList<>();
-        named.forEach((memberName, places) -> {
-            List<String> texts = places.stream().map(EtcdUrl::text).toList();
-            members.add(new Member(MemberIdentity.memberId(texts, token), texts, false, memberName, List.of()));
-        });
-        members.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
+        List<Member> members = FoundingLog.founders("initial", named, token);
         long self = members.stream()
                 .filter(member -> member.name().equals(name))
                 .findFirst()
                 .orElseThrow()
                 .id();
         long cluster = MemberIdentity.clusterId(members.stream().map(Member::id).toList());
-        return new RestoredCluster(new MemberIdentity(cluster, self), List.copyOf(members));
+        return new RestoredCluster(new MemberIdentity(cluster, self), members);
     }
 }

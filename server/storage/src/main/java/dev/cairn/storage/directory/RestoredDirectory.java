@@ -1,6 +1,7 @@
 package dev.cairn.storage.directory;
 
 import dev.cairn.files.Directories;
+import dev.cairn.files.RegularFiles;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
@@ -22,14 +23,11 @@ import dev.cairn.wal.WalWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -164,12 +162,12 @@ public final class RestoredDirectory {
         Directories.createPrivate(dataDir);
         Path unfinished = dataDir.resolve(MEMBER + UNFINISHED);
         Directories.createPrivate(unfinished);
-        try (FileChannel lockFile = FileChannel.open(
-                unfinished.resolve(LOCK),
-                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+        try (FileChannel lockFile = RegularFiles.openPrivate(
+                unfinished.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             // Released when the file is closed, even if its directory has been renamed.
-            lock(lockFile);
+            if (RegularFiles.tryLock(lockFile) == null) {
+                throw new StartException("another restore is creating \"" + dataDir + "\"");
+            }
             if (!isFree(dataDir)) {
                 // Another restore has finished since the first check.
                 throw notEmpty(dataDir);
@@ -196,18 +194,6 @@ public final class RestoredDirectory {
         } catch (IOException e) {
             // The remaining files have a name that no server uses.
             reason.addSuppressed(e);
-        }
-    }
-
-    private void lock(FileChannel file) throws IOException, StartException {
-        FileLock lock = null;
-        try {
-            lock = file.tryLock();
-        } catch (OverlappingFileLockException e) {
-            // Another thread of this process holds the lock.
-        }
-        if (lock == null) {
-            throw new StartException("another restore is creating \"" + dataDir + "\"");
         }
     }
 
@@ -248,14 +234,14 @@ public final class RestoredDirectory {
             wal.saveSnapshot(place);
         }
         content.addTo(log);
-        sync(snap);
-        sync(unfinished);
+        Directories.sync(snap);
+        Directories.sync(unfinished);
         Files.move(unfinished, dataDir.resolve(MEMBER), StandardCopyOption.ATOMIC_MOVE);
-        sync(dataDir);
-        syncParent(dataDir);
+        Directories.sync(dataDir);
+        Directories.syncParent(dataDir);
         if (elsewhere.isPresent()) {
             Files.move(log, elsewhere.get(), StandardCopyOption.ATOMIC_MOVE);
-            syncParent(elsewhere.get());
+            Directories.syncParent(elsewhere.get());
         }
         return bytes;
     }
@@ -266,25 +252,10 @@ public final class RestoredDirectory {
 
     /** Removes everything except the lock file, which this process has locked. */
     private static void removeContent(Path unfinished) throws IOException {
-        try (Stream<Path> files = Files.list(unfinished)) {
-            for (Path file : files.toList()) {
-                if (!file.getFileName().toString().equals(LOCK)) {
-                    Directories.deleteTree(file);
-                }
+        for (Path file : Directories.list(unfinished)) {
+            if (!file.getFileName().toString().equals(LOCK)) {
+                Directories.deleteTree(file);
             }
-        }
-    }
-
-    private static void sync(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
-    }
-
-    private static void syncParent(Path path) throws IOException {
-        Path parent = path.toAbsolutePath().getParent();
-        if (parent != null) {
-            sync(parent);
         }
     }
 }

@@ -21,13 +21,10 @@ import java.util.concurrent.TimeUnit;
 public final class StoppedMember implements AutoCloseable {
     private static final long RETRY_MILLIS = 100;
 
-    private final Path member;
-    private final Path wal;
     private final DataDirectory directory;
 
-    private StoppedMember(Path member, Path wal, DataDirectory directory) {
-        this.member = member;
-        this.wal = wal;
+    private StoppedMember(DataDirectory directory) {
+
         this.directory = directory;
     }
 
@@ -48,7 +45,7 @@ public final class StoppedMember implements AutoCloseable {
         long deadline = System.nanoTime() + patience.toNanos();
         while (true) {
             try {
-                StoppedMember held = new StoppedMember(member, wal, DataDirectory.openNow(dataDir, member, wal));
+                StoppedMember held = new StoppedMember(DataDirectory.openNow(dataDir, member, wal));
                 try {
                     held.checkNoEtcdRuns();
                     return held;
@@ -67,13 +64,13 @@ public final class StoppedMember implements AutoCloseable {
 
     /** A running etcd holds the locks of its log. */
     private void checkNoEtcdRuns() throws IOException, StartException {
-        if (!Files.isDirectory(wal)) {
+        if (!Files.isDirectory(wal())) {
             return;
         }
         try {
-            List<SnapshotMetadata> recorded = WalReader.validSnapshots(wal);
+            List<SnapshotMetadata> recorded = WalReader.validSnapshots(wal());
             SnapshotMetadata start = recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.get(recorded.size() - 1);
-            WalReader.openForAppend(wal, start.index(), start.term()).close();
+            WalReader.openForAppend(wal(), start.index(), start.term()).close();
         } catch (WalException.Locked e) {
             throw new StartException("data directory is in use by etcd: " + e.getMessage(), e);
         } catch (WalException e) {
@@ -84,17 +81,17 @@ public final class StoppedMember implements AutoCloseable {
 
     /** The directory of the log. */
     public Path wal() {
-        return wal;
+        return directory.wal();
     }
 
     /** The directory of the snapshot files. */
     public Path snap() {
-        return member.resolve("snap");
+        return directory.snap();
     }
 
     /** The directory of this server's store, which may not exist. */
     public Path lmdb() {
-        return member.resolve("lmdb");
+        return directory.lmdb();
     }
 
     /** Whether there is a store of this server. */
@@ -104,7 +101,7 @@ public final class StoppedMember implements AutoCloseable {
 
     /** The database of an etcd that has not been imported yet; empty when there is none. */
     public Optional<Path> database() {
-        return Optional.of(snap().resolve("db")).filter(Files::exists);
+        return Optional.of(directory.etcdDatabase()).filter(Files::exists);
     }
 
     /** Opens the store as it is, without applying later entries of the log. */

@@ -6,6 +6,7 @@ import dev.cairn.auth.UserTokens;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
 import dev.cairn.files.DiskReserve;
+import dev.cairn.files.RegularFiles;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
@@ -30,11 +31,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -138,18 +137,17 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
             this.metadata = metadata;
             // Files with this prefix are removed at the next start.
             temporary = snap.resolve("tmp" + lastTemporary.incrementAndGet());
-            channel = FileChannel.open(
+            channel = RegularFiles.openPrivate(
                     temporary,
-                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE),
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.TRUNCATE_EXISTING,
+                    StandardOpenOption.WRITE);
         }
 
         @Override
         public void write(ByteBuffer bytes) throws IOException {
             reserve.take(bytes.remaining());
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
+            RegularFiles.writeFully(channel, bytes);
         }
 
         @Override

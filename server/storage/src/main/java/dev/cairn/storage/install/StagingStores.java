@@ -8,7 +8,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -50,16 +49,11 @@ final class StagingStores {
 
     /** Removes all staging directories. Call at start, when none is in use. */
     void removeAll() throws IOException {
-        List<Path> found;
-        try (Stream<Path> files = Files.list(member)) {
-            found = files.filter(file -> {
-                        String name = file.getFileName().toString();
-                        return name.startsWith(PREFIX) && name.endsWith(SUFFIX);
-                    })
-                    .toList();
-        }
-        for (Path directory : found) {
-            remove(directory);
+        for (Path directory : Directories.list(member)) {
+            String name = directory.getFileName().toString();
+            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
+                remove(directory);
+            }
         }
     }
 

@@ -5,13 +5,12 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
+import dev.cairn.files.RegularFiles;
 import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Instant;
@@ -99,9 +98,9 @@ public final class FileExchange {
         FailPoint.RECOVER_BEFORE_STAGE.hit();
         if (isLogSeparate()) {
             Path stagedLog = createStage(wal);
-            for (Path file : list(restored.resolve("wal"))) {
+            for (Path file : Directories.list(restored.resolve("wal"))) {
                 // A copy, because the log may be on another disk.
-                syncFile(Files.copy(file, stagedLog.resolve(file.getFileName())));
+                RegularFiles.sync(Files.copy(file, stagedLog.resolve(file.getFileName())));
             }
             handOver(stagedLog);
             Directories.sync(stagedLog);
@@ -141,7 +140,7 @@ public final class FileExchange {
         // Relative where possible, so that the directory may be mounted elsewhere for the next attempt.
         Path log = wal.startsWith(member) ? member.relativize(wal) : wal;
         Path temporary = member.resolve(DataDirectory.RECOVERING + ".tmp");
-        syncFile(Files.write(temporary, List.of(setAside, log.toString())));
+        RegularFiles.sync(Files.write(temporary, List.of(setAside, log.toString())));
         FailPoint.RECOVER_BEFORE_COMMIT.hit();
         Files.move(temporary, member.resolve(DataDirectory.RECOVERING), ATOMIC_MOVE);
         Directories.sync(member);
@@ -172,7 +171,7 @@ public final class FileExchange {
         Path staged = directory.resolve(STAGED);
         Path old = staged.resolve(OLD);
         if (Files.exists(old)) {
-            for (Path file : list(directory)) {
+            for (Path file : Directories.list(directory)) {
                 if (!stays(file) && (spared == null || !spared.startsWith(file))) {
                     step(progress);
                     Path to = old.resolve(file.getFileName());
@@ -192,7 +191,7 @@ public final class FileExchange {
             Directories.sync(staged);
         }
         if (Files.exists(staged)) {
-            for (Path file : list(staged)) {
+            for (Path file : Directories.list(staged)) {
                 step(progress);
                 Files.move(file, directory.resolve(file.getFileName()), ATOMIC_MOVE);
             }
@@ -213,17 +212,5 @@ public final class FileExchange {
     private void step(WorkProgress progress) {
         FailPoint.RECOVER_BEFORE_EXCHANGE.hit();
         progress.at("exchanging", steps, ++steps);
-    }
-
-    private static List<Path> list(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.sorted().toList();
-        }
-    }
-
-    private static void syncFile(Path file) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            channel.force(true);
-        }
     }
 }

@@ -183,7 +183,7 @@ public final class Recovery {
         MemberIdentity identity =
                 new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
         // This comes first: the log of another member is a mistake in the flags, and no damage.
-        Cluster.View members = checkedMembers(identity, store, tail.earliestMember());
+        Cluster.View members = checkedMembers(identity, store, tail);
         if (log.lastIndex() < applied) {
             throw DamagedMemberException.incomplete("the log in " + wal + " ends at entry " + log.lastIndex()
                     + ", but the store holds entries up to " + applied
@@ -254,8 +254,7 @@ public final class Recovery {
         }
     }
 
-    private Cluster.View checkedMembers(MemberIdentity identity, MvccStore store, long earliestInLog)
-            throws StartException {
+    private Cluster.View checkedMembers(MemberIdentity identity, MvccStore store, LogTail tail) throws StartException {
         Cluster.View members = new Cluster(identity, store).view();
         if (members.removed().contains(identity.memberId())) {
             // Helm charts search the log for these two sentences of etcd.
@@ -263,11 +262,8 @@ public final class Recovery {
                     + "data-dir used by this member must be removed (member "
                     + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
         }
-        // A member that joins applies the entries before its own addition, and may end among them.
-        boolean sameCluster = members.member(identity.memberId()) != null
-                || members.member(earliestInLog) != null
-                || members.removed().contains(earliestInLog);
-        if (store.appliedState().index() > 0 && !sameCluster) {
+
+        if (store.appliedState().index() > 0 && !tail.belongsTo(members, identity.memberId())) {
             throw new StartException("the log in " + wal + " belongs to member "
                     + MemberIdentity.hex(identity.memberId()) + ", which is not in the store:"
                     + " log and store are from different members");

@@ -3,6 +3,7 @@ package dev.cairn.storage.scrub;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cairn.files.FileFailures;
+import dev.cairn.files.RegularFiles;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
@@ -126,9 +127,7 @@ public final class LastRun {
     private void write(Content content) {
         ByteBuffer bytes = UTF_8.encode(content.runs() + " " + content.log() + "\n");
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
+            RegularFiles.writeFully(channel, bytes);
             channel.truncate(bytes.limit());
         } catch (IOException e) {
             warn("failed to write the record of the last run", e);

@@ -2,6 +2,7 @@ package dev.cairn.storage.snapshot;
 
 import dev.cairn.crypto.Digests;
 import dev.cairn.files.DiskReserve;
+import dev.cairn.files.RegularFiles;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.AppliedState;
@@ -12,9 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,13 +69,11 @@ public final class DatabaseExport {
     private static Written write(
             MvccStore store, long founding, Path file, @Nullable MessageDigest digest, Progress progress)
             throws IOException {
-        try (FileChannel channel = FileChannel.open(
+        try (FileChannel channel = RegularFiles.openPrivate(
                         file,
-                        Set.of(
-                                StandardOpenOption.CREATE,
-                                StandardOpenOption.TRUNCATE_EXISTING,
-                                StandardOpenOption.WRITE),
-                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.TRUNCATE_EXISTING,
+                        StandardOpenOption.WRITE);
                 StoreImage image = store.image()) {
             progress.begun();
             // The member and cluster IDs do not affect the version.
@@ -98,7 +95,7 @@ public final class DatabaseExport {
                     digest.update(piece.duplicate());
                 }
                 reserve.take(piece.remaining());
-                write(channel, piece);
+                RegularFiles.writeFully(channel, piece);
                 progress.written(written, database.bytes());
             } while (piece.limit() == PIECE_BYTES);
             if (written != database.bytes()) {
@@ -107,16 +104,10 @@ public final class DatabaseExport {
             if (digest != null) {
                 ByteBuffer value = ByteBuffer.wrap(digest.digest());
                 written += value.remaining();
-                write(channel, value);
+                RegularFiles.writeFully(channel, value);
             }
             channel.force(true);
             return new Written(image.applied(), image.revision(), written);
-        }
-    }
-
-    private static void write(FileChannel channel, ByteBuffer bytes) throws IOException {
-        while (bytes.hasRemaining()) {
-            channel.write(bytes);
         }
     }
 }

@@ -3,14 +3,13 @@ package dev.cairn.storage.snapshot;
 import dev.cairn.bbolt.BoltFormat;
 import dev.cairn.bbolt.BoltPlan;
 import dev.cairn.bbolt.BoltWriter;
+import dev.cairn.files.RegularFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 
 /**
  * Writes a {@link TableSource} as a database file of etcd. Stateless. Holds one page per level of a tree in memory, or
@@ -40,10 +39,8 @@ public final class DatabaseWriter {
             }
         });
         plan.finish();
-        try (FileChannel channel = FileChannel.open(
-                file,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+        try (FileChannel channel =
+                RegularFiles.openPrivate(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             BoltWriter writer = new BoltWriter(channel, plan);
             content.visit(new Measured("writing", content.bytes(), progress) {
                 @Override
