@@ -122,8 +122,6 @@ public enum EtcdError {
     /** The error as the exception that ends a gRPC call. */
     public StatusRuntimeException asException() {
         return new StatusRuntimeException(status) {
-            private static final long serialVersionUID = 1L;
-
             @Override
             public Throwable fillInStackTrace() {
                 return this;

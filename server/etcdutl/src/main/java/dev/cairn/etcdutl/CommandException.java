@@ -2,8 +2,6 @@ package dev.cairn.etcdutl;
 
 /** A command cannot be carried out. The message is written for the user. */
 final class CommandException extends Exception {
-    private static final long serialVersionUID = 1;
-
     /** Exit codes of etcd's tool: general failure; unsupported output format; invalid arguments. */
     static final int FAILURE = 1;
 

@@ -51,8 +51,6 @@ final class DumpLogCommand implements Callable<Integer> {
 
     /** Ends the reading when the limit is reached. */
     private static final class LimitReached extends RuntimeException {
-        private static final long serialVersionUID = 1;
-
         LimitReached() {
             super("limit reached", null, false, false);
         }

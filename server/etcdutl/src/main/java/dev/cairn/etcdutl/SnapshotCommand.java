@@ -1,11 +1,11 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.json.JsonWriter;
+import dev.cairn.telemetry.logging.HumanBytes;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -60,7 +60,7 @@ final class SnapshotCommand implements Runnable {
                     Long.toHexString(hash),
                     Long.toString(status.revision()),
                     Integer.toString(status.keys()),
-                    humanBytes(status.bytes()),
+                    HumanBytes.text(status.bytes()),
                     status.version());
             switch (output) {
                 case SIMPLE -> out.println(String.join(", ", row));
@@ -83,25 +83,6 @@ final class SnapshotCommand implements Runnable {
                 }
             }
             return 0;
-        }
-
-        /** Formats sizes like etcd's tool: powers of 1000, with one decimal below ten. */
-        static String humanBytes(long bytes) {
-            if (bytes < 10) {
-                return bytes + " B";
-            }
-            String[] units = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
-            int unit = 0;
-            double value = bytes;
-            while (value >= 1000 && unit < units.length - 1) {
-                value /= 1000;
-                unit++;
-            }
-            double tenths = Math.floor(value * 10 + 0.5) / 10;
-            // etcd's tool rounds halves to the even neighbour.
-            return tenths < 10
-                    ? String.format(Locale.ROOT, "%.1f %s", tenths, units[unit])
-                    : (long) Math.rint(tenths) + " " + units[unit];
         }
     }
 }

@@ -28,8 +28,7 @@ final class PeerPortHandlers {
         Leases leases = core.leases();
         LocalHashes hashes = LocalHashes.of(core.stateMachine().store());
         var forwarding = new LeaseForwarding(leases.lessor(), reads, leases.renewals(), replication.requestTimeout());
-        Router router = new PeerHandlers(
-                        cluster, hashes, reads, promotion, () -> cluster.view().downgradeTarget() != null, fullScans)
+        Router router = new PeerHandlers(cluster, hashes, reads, promotion, fullScans)
                 .router(forwarding, () -> versions(cluster));
         extensions.forEach(extension -> extension.addPeerRoutes(router));
         PeerRepairs.addTo(router, core.replacements());

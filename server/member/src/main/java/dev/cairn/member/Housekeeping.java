@@ -5,6 +5,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.NoSpaceAlarmRelease;
 import dev.cairn.member.compact.AutoCompaction;
 import dev.cairn.member.compact.CompactionSchedule;
@@ -18,12 +19,12 @@ import dev.cairn.member.version.VersionMonitor;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
-import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -113,7 +114,10 @@ public final class Housekeeping implements AutoCloseable {
         List<Duty> duties = new ArrayList<>();
         duties.add(versions);
         duties.add(alarmRelease);
-        addCompaction(duties, nowNanos);
+        CompactionSchedule schedule = compactionSchedule();
+        if (schedule != null) {
+            duties.add(new AutoCompaction(schedule, store::currentRevision, leading, proposer, wake, nowNanos));
+        }
         Duration period = config.corruptCheckTime();
         if (!period.isZero()) {
             LOG.atInfo()
@@ -130,44 +134,24 @@ public final class Housekeeping implements AutoCloseable {
         return duties;
     }
 
-    private void addCompaction(List<Duty> duties, long nowNanos) {
-        switch (config.autoCompactionMode()) {
-            case PERIODIC -> {
-                Duration period = config.autoCompactionPeriod();
-                if (!period.isZero() && !period.isNegative()) {
-                    duties.add(new AutoCompaction(
-                            CompactionSchedule.periodic(period),
-                            store::currentRevision,
-                            leading,
-                            proposer,
-                            wake,
-                            nowNanos));
-                }
-            }
-            case REVISION -> {
-                long retention = config.autoCompactionRevisions();
-                if (retention > 0) {
-                    duties.add(new AutoCompaction(
-                            CompactionSchedule.revisions(retention),
-                            store::currentRevision,
-                            leading,
-                            proposer,
-                            wake,
-                            nowNanos));
-                }
-            }
-        }
+    /** Null without automatic compaction. */
+    private @Nullable CompactionSchedule compactionSchedule() {
+        return switch (config.autoCompactionMode()) {
+            case PERIODIC ->
+                config.autoCompactionPeriod().compareTo(Duration.ZERO) > 0
+                        ? CompactionSchedule.periodic(config.autoCompactionPeriod())
+                        : null;
+            case REVISION ->
+                config.autoCompactionRevisions() > 0
+                        ? CompactionSchedule.revisions(config.autoCompactionRevisions())
+                        : null;
+        };
     }
 
     private void raiseCorrupt(long wrongMember) {
-        AlarmRequest raise = AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                .setMemberID(wrongMember)
-                .setAlarm(AlarmType.CORRUPT)
-                .build();
         // The alarm is logged when it is applied. After a failure the next check finds the same difference again.
         proposer.propose(
-                InternalRaftRequest.newBuilder().setAlarm(raise),
+                Alarms.proposal(AlarmRequest.AlarmAction.ACTIVATE, wrongMember, AlarmType.CORRUPT),
                 Completion.of(
                         response -> {},
                         error -> LOG.atWarn()

@@ -10,6 +10,7 @@ import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import io.grpc.Context;
+import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -72,11 +73,10 @@ public final class AuthGuard {
      * is also the event loop on which a delayed decision arrives. Events after a request that is being checked are
      * queued; the transport delivers no more messages than were requested.
      */
-    private static final class Checked<Q> extends ServerCall.Listener<Q> {
+    private static final class Checked<Q> extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
         private final Access access;
         private final Operation operation;
         private final ServerCall<Q, ?> call;
-        private final ServerCall.Listener<Q> service;
         private final Caller caller = Caller.current();
         private final Context context = Context.current();
         private final ArrayDeque<Runnable> queued = new ArrayDeque<>();
@@ -84,10 +84,10 @@ public final class AuthGuard {
         private boolean ended;
 
         Checked(Access access, Operation operation, ServerCall<Q, ?> call, ServerCall.Listener<Q> service) {
+            super(service);
             this.access = access;
             this.operation = operation;
             this.call = call;
-            this.service = service;
         }
 
         @Override
@@ -111,7 +111,7 @@ public final class AuthGuard {
             checking = false;
             if (!ended) {
                 context.run(() -> {
-                    service.onMessage(request);
+                    super.onMessage(request);
                     release();
                 });
             }
@@ -129,24 +129,14 @@ public final class AuthGuard {
 
         @Override
         public void onHalfClose() {
-            whenFree(service::onHalfClose);
+            whenFree(super::onHalfClose);
         }
 
         @Override
         public void onCancel() {
             ended = true;
             queued.clear();
-            service.onCancel();
-        }
-
-        @Override
-        public void onComplete() {
-            service.onComplete();
-        }
-
-        @Override
-        public void onReady() {
-            service.onReady();
+            super.onCancel();
         }
 
         private void whenFree(Runnable event) {

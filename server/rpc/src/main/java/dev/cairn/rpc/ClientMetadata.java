@@ -74,7 +74,7 @@ public final class ClientMetadata implements ServerInterceptor {
         return byVersion.computeIfAbsent(isOther ? UNKNOWN : text, label -> requests.with(label, type));
     }
 
-    private static <Q, R> ServerCall.Listener<Q> refuse(ServerCall<Q, R> call, EtcdError error) {
+    static <Q, R> ServerCall.Listener<Q> refuse(ServerCall<Q, R> call, EtcdError error) {
         call.close(error.status(), new Metadata());
         return new ServerCall.Listener<>() {};
     }

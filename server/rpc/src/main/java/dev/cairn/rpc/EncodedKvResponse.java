@@ -41,8 +41,7 @@ record EncodedKvResponse(byte[] header, DeferredResponse rest) implements Encode
     }
 
     /** Encodes responses. It never has to decode one. */
-    private record Marshaller(MethodDescriptor<?, ? extends MessageLite> generated)
-            implements MethodDescriptor.Marshaller<Object> {
+    private record Marshaller(MethodDescriptor<?, ? extends MessageLite> generated) implements Encoder<Object> {
         @Override
         public InputStream stream(Object answer) {
             return answer instanceof EncodedKvResponse kv ? new Stream(kv) : encoded(generated, answer);
@@ -51,11 +50,6 @@ record EncodedKvResponse(byte[] header, DeferredResponse rest) implements Encode
         @SuppressWarnings("unchecked")
         private static <S> InputStream encoded(MethodDescriptor<?, S> generated, Object answer) {
             return generated.streamResponse((S) answer);
-        }
-
-        @Override
-        public Object parse(InputStream stream) {
-            throw new IllegalStateException("a server does not decode responses");
         }
     }
 

@@ -21,7 +21,8 @@ import java.util.AbstractList;
 final class EncodedLeaseList implements EncodedResponse {
     static final MethodDescriptor<LeaseLeasesRequest, EncodedLeaseList> METHOD =
             LeaseGrpc.getLeaseLeasesMethod().toBuilder(
-                            LeaseGrpc.getLeaseLeasesMethod().getRequestMarshaller(), new Marshaller())
+                            LeaseGrpc.getLeaseLeasesMethod().getRequestMarshaller(),
+                            (Encoder<EncodedLeaseList>) EncodedLeaseList::stream)
                     .build();
 
     /** What {@link Lessor#leases} needs for each lease while it sorts them. */
@@ -87,15 +88,7 @@ final class EncodedLeaseList implements EncodedResponse {
         }
     }
 
-    private static final class Marshaller implements MethodDescriptor.Marshaller<EncodedLeaseList> {
-        @Override
-        public InputStream stream(EncodedLeaseList answer) {
-            return new ConcatenatedStream(answer.new Parts(), Math.toIntExact(answer.encodedSize()), answer::close);
-        }
-
-        @Override
-        public EncodedLeaseList parse(InputStream stream) {
-            throw new IllegalStateException("a server does not decode responses");
-        }
+    private InputStream stream() {
+        return new ConcatenatedStream(new Parts(), Math.toIntExact(encodedSize()), this::close);
     }
 }

@@ -8,9 +8,7 @@ import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
-import io.grpc.MethodDescriptor;
 import java.io.IOException;
-import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,17 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EncodedRange implements EncodedResponse {
     /** Encodes responses. It never has to decode one. */
-    static final MethodDescriptor.Marshaller<EncodedRange> MARSHALLER = new MethodDescriptor.Marshaller<>() {
-        @Override
-        public InputStream stream(EncodedRange answer) {
-            return new EncodedRangeStream(answer);
-        }
-
-        @Override
-        public EncodedRange parse(InputStream stream) {
-            throw new IllegalStateException("a server does not decode range responses");
-        }
-    };
+    static final Encoder<EncodedRange> MARSHALLER = EncodedRangeStream::new;
 
     private final @Nullable ResponseHeader header;
     private final RangeResult result;

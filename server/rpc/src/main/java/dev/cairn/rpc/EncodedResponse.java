@@ -1,7 +1,9 @@
 package dev.cairn.rpc;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.InputStream;
 
 /**
  * A response that is encoded while it is sent, because its key-values may still be in the store. Must be closed if it
@@ -30,4 +32,12 @@ interface EncodedResponse extends AutoCloseable {
     /** Releases the parts of the store that it holds. Idempotent. */
     @Override
     void close();
+
+    /** Only encodes. */
+    interface Encoder<R> extends MethodDescriptor.Marshaller<R> {
+        @Override
+        default R parse(InputStream stream) {
+            throw new IllegalStateException("a server does not decode responses");
+        }
+    }
 }

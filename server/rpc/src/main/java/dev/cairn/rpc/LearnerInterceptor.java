@@ -42,7 +42,7 @@ public final class LearnerInterceptor implements ServerInterceptor {
             return method.getFullMethodName()
                             .equals(MaintenanceGrpc.getSnapshotMethod().getFullMethodName())
                     ? next.startCall(call, metadata)
-                    : refuse(call);
+                    : ClientMetadata.refuse(call, EtcdError.NOT_SUPPORTED_FOR_LEARNER);
         }
         return new SimpleForwardingServerCallListener<>(next.startCall(call, metadata)) {
             private boolean refused;
@@ -51,7 +51,7 @@ public final class LearnerInterceptor implements ServerInterceptor {
             public void onMessage(Q request) {
                 if (status.isLearner() && !isServed(request)) {
                     refused = true;
-                    refuse(call);
+                    ClientMetadata.refuse(call, EtcdError.NOT_SUPPORTED_FOR_LEARNER);
                     return;
                 }
                 super.onMessage(request);
@@ -68,10 +68,5 @@ public final class LearnerInterceptor implements ServerInterceptor {
 
     private static boolean isServed(Object request) {
         return request instanceof StatusRequest || (request instanceof RangeRequest range && range.getSerializable());
-    }
-
-    private static <Q, R> ServerCall.Listener<Q> refuse(ServerCall<Q, R> call) {
-        call.close(EtcdError.NOT_SUPPORTED_FOR_LEARNER.status(), new Metadata());
-        return new ServerCall.Listener<>() {};
     }
 }

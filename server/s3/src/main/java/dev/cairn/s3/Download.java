@@ -21,8 +21,6 @@ final class Download extends InputStream {
 
     /** A failure of the transfer, as opposed to one of the content. */
     static final class BrokenException extends IOException {
-        private static final long serialVersionUID = 1;
-
         BrokenException(String message, Throwable cause) {
             super(message, cause);
         }

@@ -127,11 +127,6 @@ public final class AuditLog implements AutoCloseable {
         return settings.sync() && (!failure.isEmpty() || isFull());
     }
 
-    /** Why the file cannot be written; empty if it can. */
-    public String failure() {
-        return failure;
-    }
-
     public RecentAudit recent() {
         return recent;
     }

@@ -5,8 +5,6 @@ import java.nio.file.Path;
 
 /** A backup directory is damaged, or does not contain the required data. The message names the place. */
 public final class ArchiveException extends IOException {
-    private static final long serialVersionUID = 1;
-
     public ArchiveException(String problem) {
         super(problem);
     }

@@ -54,8 +54,6 @@ final class ArchiveFormat {
 
     /** The bytes are not in the expected format. */
     static final class FormatException extends Exception {
-        private static final long serialVersionUID = 1;
-
         FormatException(String problem) {
             super(problem);
         }

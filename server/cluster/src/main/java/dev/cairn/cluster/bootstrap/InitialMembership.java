@@ -1,5 +1,6 @@
 package dev.cairn.cluster.bootstrap;
 
+import dev.cairn.cluster.discovery.DiscoveryFailure;
 import dev.cairn.cluster.discovery.Registry;
 import dev.cairn.cluster.discovery.SrvDiscovery;
 import dev.cairn.cluster.discovery.V2Registry;
@@ -110,7 +111,7 @@ final class InitialMembership {
                 text = V2Registry.join(config.discoveryUrl().orElseThrow(), self, text);
             }
             found = InitialCluster.parse(text);
-        } catch (Registry.Failed | V2Registry.Failed e) {
+        } catch (DiscoveryFailure | V2Registry.Failed e) {
             throw new DiscoveryException(String.valueOf(e.getMessage()), e);
         } catch (ConfigException e) {
             throw new DiscoveryException("discovery: invalid peer URL", e);

@@ -3,9 +3,7 @@ package dev.cairn.cluster.discovery;
 import org.jspecify.annotations.Nullable;
 
 /** Discovery has failed, or one attempt of it. */
-final class DiscoveryFailure extends Exception {
-    private static final long serialVersionUID = 1L;
-
+public final class DiscoveryFailure extends Exception {
     DiscoveryFailure(String message) {
         this(message, null);
     }

@@ -40,15 +40,6 @@ public final class Registry {
     private static final int DOUBLINGS_MAX = 8;
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** Discovery has ended without a cluster. */
-    public static final class Failed extends Exception {
-        private static final long serialVersionUID = 1L;
-
-        Failed(String message, Throwable cause) {
-            super(message, cause);
-        }
-    }
-
     /** A registered member. */
     private record Founder(String key, String urls, long createRevision) {}
 
@@ -69,10 +60,10 @@ public final class Registry {
      *
      * @param urls the member as {@code name=url} pairs
      * @return all founding members as {@code name=url} pairs, in the order of registration
-     * @throws Failed when the token has no valid configuration, or its cluster is full
+     * @throws DiscoveryFailure when the token has no valid configuration, or its cluster is full
      */
     public static String join(DiscoverySettings settings, EventLoops loops, long memberId, String urls)
-            throws Failed, InterruptedException {
+            throws DiscoveryFailure, InterruptedException {
         Registry registry = new Registry(settings);
         try (DiscoveryService service = DiscoveryService.open(settings, loops)) {
             String found = registry.join(service, memberId, urls);
@@ -85,7 +76,7 @@ public final class Registry {
                     .addKeyValue("cluster", "")
                     .addKeyValue("error", e.getMessage())
                     .log();
-            throw new Failed(String.valueOf(e.getMessage()), e);
+            throw e;
         }
     }
 

@@ -21,8 +21,6 @@ public final class SrvDiscovery {
 
     /** No founding member was found. */
     public static final class NobodyFound extends Exception {
-        private static final long serialVersionUID = 1L;
-
         NobodyFound(String message) {
             super(message);
         }

@@ -59,8 +59,6 @@ public final class V2Registry {
 
     /** Discovery has ended without a cluster. */
     public static final class Failed extends Exception {
-        private static final long serialVersionUID = 1L;
-
         private final Reason reason;
 
         Failed(Reason reason) {

@@ -1,5 +1,7 @@
 package dev.cairn.cluster.peer;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import dev.cairn.failpoint.FailPoint;
@@ -151,10 +153,10 @@ public final class LeaseForwarding {
     }
 
     private static CompletionStage<HttpResponse> error(int status, String text) {
-        return PeerHandlers.now(HttpResponse.plain(status, text + "\n"));
+        return completedFuture(HttpResponse.plain(status, text + "\n"));
     }
 
     private static CompletionStage<HttpResponse> protobuf(MessageLite message) {
-        return PeerHandlers.now(HttpResponse.of(200, "application/protobuf", message.toByteArray()));
+        return completedFuture(HttpResponse.of(200, "application/protobuf", message.toByteArray()));
     }
 }

@@ -1,5 +1,7 @@
 package dev.cairn.cluster.peer;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.corruption.LocalHashes;
@@ -24,10 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,25 +53,16 @@ public final class PeerHandlers {
     private final LocalHashes hashes;
     private final ReadGate reads;
     private final Promotion promotion;
-    private final BooleanSupplier downgradeEnabled;
     private final Executor fullScans;
 
     /**
-     * @param downgradeEnabled whether the cluster is being downgraded, as far as the log has been applied
      * @param fullScans runs tasks that read the whole store
      */
-    public PeerHandlers(
-            Cluster cluster,
-            LocalHashes hashes,
-            ReadGate reads,
-            Promotion promotion,
-            BooleanSupplier downgradeEnabled,
-            Executor fullScans) {
+    public PeerHandlers(Cluster cluster, LocalHashes hashes, ReadGate reads, Promotion promotion, Executor fullScans) {
         this.cluster = cluster;
         this.hashes = hashes;
         this.reads = reads;
         this.promotion = promotion;
-        this.downgradeEnabled = downgradeEnabled;
         this.fullScans = fullScans;
     }
 
@@ -83,19 +74,21 @@ public final class PeerHandlers {
         router.under(PROMOTE, forMethod("POST", this::promote));
         router.any(HASH_KV, forMethod("GET", this::hashKv));
         router.any(DOWNGRADE_ENABLED, forMethod("GET", this::downgradeEnabled));
-        router.any(PROBING, request -> now(probe()));
+        router.any(PROBING, request -> completedFuture(probe()));
         leases.addTo(router);
         return router;
     }
 
-    private static HttpHandler forMethod(String method, HttpHandler page) {
+    static HttpHandler forMethod(String method, HttpHandler page) {
         return request -> request.method().equals(method)
                 ? page.handle(request)
-                : now(HttpResponse.plain(405, "Method Not Allowed\n").with("Allow", method));
+                : completedFuture(
+                        HttpResponse.plain(405, "Method Not Allowed\n").with("Allow", method));
     }
 
     private CompletionStage<HttpResponse> members(HttpRequest request) {
-        return now(withClusterId(HttpResponse.json(200, json(cluster.view().members()))));
+        return completedFuture(
+                withClusterId(HttpResponse.json(200, json(cluster.view().members()))));
     }
 
     private CompletionStage<HttpResponse> promote(HttpRequest request) {
@@ -104,7 +97,8 @@ public final class PeerHandlers {
         try {
             id = Long.parseUnsignedLong(text);
         } catch (NumberFormatException e) {
-            return now(withClusterId(HttpResponse.plain(404, "member " + text + " not found in cluster\n")));
+            return completedFuture(
+                    withClusterId(HttpResponse.plain(404, "member " + text + " not found in cluster\n")));
         }
         String token = request.header("authorization");
         CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
@@ -136,7 +130,7 @@ public final class PeerHandlers {
     private CompletionStage<HttpResponse> hashKv(HttpRequest request) {
         String asked = request.header(CLUSTER_ID.toLowerCase(java.util.Locale.ROOT));
         if (asked != null && !asked.isEmpty() && !asked.equals(clusterId())) {
-            return now(HttpResponse.plain(412, CLUSTER_ID_MISMATCH + "\n"));
+            return completedFuture(HttpResponse.plain(412, CLUSTER_ID_MISMATCH + "\n"));
         }
         long revision;
         try {
@@ -146,7 +140,7 @@ public final class PeerHandlers {
                     .setMessage("failed to unmarshal request")
                     .addKeyValue("error", String.valueOf(e.getMessage()))
                     .log();
-            return now(HttpResponse.plain(400, "error unmarshalling request\n"));
+            return completedFuture(HttpResponse.plain(400, "error unmarshalling request\n"));
         }
         CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
         try {
@@ -182,8 +176,8 @@ public final class PeerHandlers {
         CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
         reads.await(Completion.of(
                 index -> {
-                    byte[] body =
-                            Boolean.toString(downgradeEnabled.getAsBoolean()).getBytes(StandardCharsets.UTF_8);
+                    byte[] body = Boolean.toString(cluster.view().downgradeTarget() != null)
+                            .getBytes(StandardCharsets.UTF_8);
                     answer.complete(withClusterId(HttpResponse.of(200, "text/plain", body)));
                 },
                 error -> answer.complete(
@@ -207,9 +201,5 @@ public final class PeerHandlers {
         return members.stream()
                 .map(member -> MemberFormat.encode(member).toStringUtf8())
                 .collect(Collectors.joining(",", "[", "]\n"));
-    }
-
-    static CompletionStage<HttpResponse> now(@Nullable HttpResponse answer) {
-        return CompletableFuture.completedFuture(answer);
     }
 }

@@ -180,8 +180,6 @@ public final class PeerQueries {
 
     /** A member did not respond. */
     private static final class PeerFailure extends Exception {
-        private static final long serialVersionUID = 1L;
-
         PeerFailure(String message) {
             super(message);
         }

@@ -1,5 +1,7 @@
 package dev.cairn.cluster.peer;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.Repair;
@@ -77,7 +79,7 @@ public final class PeerRepairs implements Repair.Transport {
     /** What the peer URLs serve while the member waits. */
     public Router pages() {
         Router router = Router.plain();
-        router.get(PROCESS, request -> PeerHandlers.now(HttpResponse.plain(200, token)));
+        router.get(PROCESS, request -> completedFuture(HttpResponse.plain(200, token)));
         return router;
     }
 
@@ -92,19 +94,17 @@ public final class PeerRepairs implements Repair.Transport {
     }
 
     public static void addTo(Router router, Replacements replacements) {
-        PATHS.forEach((mode, path) -> router.any(path, request -> serve(request, mode, replacements)));
+        PATHS.forEach((mode, path) ->
+                router.any(path, PeerHandlers.forMethod("POST", request -> serve(request, mode, replacements))));
     }
 
     private static CompletionStage<HttpResponse> serve(HttpRequest http, Mode mode, Replacements replacements) {
-        if (!http.method().equals("POST")) {
-            return PeerHandlers.now(
-                    HttpResponse.plain(405, "Method Not Allowed\n").with("Allow", "POST"));
-        }
+
         ReplaceRequest request;
         try {
             request = RepairFormat.request(http.body(), mode);
         } catch (IOException e) {
-            return PeerHandlers.now(HttpResponse.plain(400, "error unmarshalling request: " + e.getMessage() + "\n"));
+            return completedFuture(HttpResponse.plain(400, "error unmarshalling request: " + e.getMessage() + "\n"));
         }
         CompletableFuture<HttpResponse> response = new CompletableFuture<>();
         replacements.serve(

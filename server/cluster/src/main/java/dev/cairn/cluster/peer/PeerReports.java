@@ -1,5 +1,7 @@
 package dev.cairn.cluster.peer;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.membership.Cluster;
@@ -68,7 +70,7 @@ public final class PeerReports implements MemberReports {
                     .apply(ReportRequest.parseFrom(request.body()))
                     .thenApply(report -> HttpResponse.of(200, "application/protobuf", report.toByteArray()));
         } catch (InvalidProtocolBufferException e) {
-            return PeerHandlers.now(HttpResponse.plain(400, "error unmarshalling request\n"));
+            return completedFuture(HttpResponse.plain(400, "error unmarshalling request\n"));
         }
     }
 
@@ -89,7 +91,7 @@ public final class PeerReports implements MemberReports {
         }
         // They are no members, so only a diagnosis shows them, and they count as no voters.
         for (Member removed : request.getVitals() ? roster.vacancies() : List.<Member>of()) {
-            rows.add(CompletableFuture.completedFuture(
+            rows.add(completedFuture(
                     rowOf(removed).setLearner(true).setRepairing(true).build()));
         }
         return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))
@@ -136,7 +138,7 @@ public final class PeerReports implements MemberReports {
         long begun = System.nanoTime();
         Duration left = LINK_LIMIT.minusNanos(begun - startNanos);
         if (trips == 0 || left.toMillis() <= 0) {
-            return CompletableFuture.completedFuture(shortestNanos);
+            return completedFuture(shortestNanos);
         }
         return client.get(url, VERSION_PATH, left)
                 .thenCompose(reply -> {
@@ -192,7 +194,7 @@ public final class PeerReports implements MemberReports {
         }
         try {
             MemberReport report = MemberReport.parseFrom(reply.body());
-            return CompletableFuture.completedFuture(
+            return completedFuture(
                     report.getId() == member.id()
                             ? rowOf(member, report)
                             : rowOf(member)

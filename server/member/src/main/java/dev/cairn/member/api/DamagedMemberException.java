@@ -2,8 +2,6 @@ package dev.cairn.member.api;
 
 /** Damage that a start has found. The member must not run on its files. */
 public final class DamagedMemberException extends StartException {
-    private static final long serialVersionUID = 1L;
-
     private final String damage;
     private final boolean incomplete;
 

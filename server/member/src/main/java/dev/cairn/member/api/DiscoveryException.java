@@ -2,8 +2,6 @@ package dev.cairn.member.api;
 
 /** The cluster was not found through the discovery service. Its token may have been used before. */
 public final class DiscoveryException extends StartException {
-    private static final long serialVersionUID = 1L;
-
     public DiscoveryException(String reason, Throwable cause) {
         super("failed to join discovery cluster (" + reason + ")", cause);
     }

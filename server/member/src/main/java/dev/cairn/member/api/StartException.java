@@ -2,8 +2,6 @@ package dev.cairn.member.api;
 
 /** The server cannot start. The message tells the operator what is wrong and how to fix it. */
 public class StartException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     public StartException(String message) {
         super(message);
     }

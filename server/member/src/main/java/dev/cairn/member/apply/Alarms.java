@@ -5,7 +5,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
+import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -119,5 +121,14 @@ public final class Alarms {
         tables.delete(Table.ALARM, alarm.toByteString());
         listener.onAlarm(memberId, type, false);
         return true;
+    }
+
+    /** The proposal that raises or disarms an alarm of a member. */
+    public static InternalRaftRequest.Builder proposal(AlarmRequest.AlarmAction action, long member, AlarmType type) {
+        return InternalRaftRequest.newBuilder()
+                .setAlarm(AlarmRequest.newBuilder()
+                        .setAction(action)
+                        .setMemberID(member)
+                        .setAlarm(type));
     }
 }

@@ -5,7 +5,6 @@ import dev.cairn.member.api.Proposer;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
-import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -96,14 +95,9 @@ public final class NoSpaceAlarmRelease implements Duty {
                 .addKeyValue("low-water-bytes", mark)
                 .addKeyValue("quota-size-bytes", quota.limitBytes())
                 .log();
-        AlarmRequest disarm = AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                .setMemberID(memberId)
-                .setAlarm(AlarmType.NOSPACE)
-                .build();
         // After a failure, the next check tries again.
         proposer.propose(
-                InternalRaftRequest.newBuilder().setAlarm(disarm),
+                Alarms.proposal(AlarmRequest.AlarmAction.DEACTIVATE, memberId, AlarmType.NOSPACE),
                 Completion.of(applied -> disarming.set(false), error -> disarming.set(false)));
         return true;
     }

@@ -6,7 +6,6 @@ import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
-import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -53,14 +52,9 @@ public final class StoreAdmission implements WriteAdmission {
                 .setMessage("message exceeded backend quota; raising alarm")
                 .addKeyValue("local-member-id", Long.toHexString(memberId))
                 .log();
-        AlarmRequest raise = AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                .setMemberID(memberId)
-                .setAlarm(AlarmType.NOSPACE)
-                .build();
         // After a failure, the next write that does not fit tries again.
         proposer.propose(
-                InternalRaftRequest.newBuilder().setAlarm(raise),
+                Alarms.proposal(AlarmRequest.AlarmAction.ACTIVATE, memberId, AlarmType.NOSPACE),
                 Completion.of(applied -> raising.set(false), error -> raising.set(false)));
     }
 }

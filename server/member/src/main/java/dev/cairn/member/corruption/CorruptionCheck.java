@@ -42,8 +42,6 @@ public final class CorruptionCheck {
 
     /** A check could not be completed, or the initial check found a difference. */
     public static final class CheckException extends Exception {
-        private static final long serialVersionUID = 1L;
-
         CheckException(String message, @Nullable Throwable cause) {
             super(message, cause);
         }

@@ -12,21 +12,16 @@ import java.util.stream.Collectors;
  * only under a new member ID.
  */
 public final class RefusedDirectoryException extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    private final long memberId;
     private final boolean neverServed;
 
     RefusedDirectoryException(ServerConfig config, long memberId, Collection<Long> peers, boolean neverServed) {
         super(message(config, MemberIdentity.hex(memberId), peers), null, true, false);
-        this.memberId = memberId;
         this.neverServed = neverServed;
     }
 
     /** Either side may hold the data that is wanted, so only a person can decide. */
     RefusedDirectoryException(ServerConfig config, DirectoryIds ours, Collection<Long> foreigners) {
         super(foreignMessage(config, ours, foreigners), null, true, false);
-        this.memberId = ours.owner();
         this.neverServed = false;
     }
 
@@ -53,11 +48,6 @@ public final class RefusedDirectoryException extends Exception {
                 + ", then start it with --initial-cluster-state=existing and an empty data directory."
                 + " To restore a snapshot, stop all members first and restore each of them."
                 + " See " + Runbook.REPLACE_A_MEMBER.link();
-    }
-
-    /** The ID under which the member is refused. */
-    public long memberId() {
-        return memberId;
     }
 
     /**

@@ -6,8 +6,6 @@ import java.util.List;
 
 /** With {@code --auto-repair}: the member has no data, and its cluster does not expect a new member at its URLs. */
 public final class EmptiedDirectoryException extends StartException {
-    private static final long serialVersionUID = 1L;
-
     private final transient List<Member> members;
 
     public EmptiedDirectoryException(List<Member> members) {

@@ -20,7 +20,6 @@ import dev.cairn.member.repair.ReplaceRequest.Mode;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
-import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.telemetry.metrics.RepairMetrics;
 import java.util.ArrayList;
@@ -261,13 +260,9 @@ public final class Replacements {
             if (!isAlarmed()) {
                 return false;
             }
-            AlarmRequest.Builder disarm = AlarmRequest.newBuilder()
-                    .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                    .setMemberID(oldId)
-                    .setAlarm(AlarmType.CORRUPT);
             parts.proposer()
                     .propose(
-                            InternalRaftRequest.newBuilder().setAlarm(disarm),
+                            Alarms.proposal(AlarmRequest.AlarmAction.DEACTIVATE, oldId, AlarmType.CORRUPT),
                             then("Alarm", "disarmed a CORRUPT alarm", oldId, metrics.alarmDisarmed::increment));
             return true;
         }

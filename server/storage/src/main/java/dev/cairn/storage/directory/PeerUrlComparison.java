@@ -158,8 +158,6 @@ public final class PeerUrlComparison {
 
     /** A text is not a URL, or a host name could not be resolved in time. */
     private static final class Incomparable extends Exception {
-        private static final long serialVersionUID = 1L;
-
         Incomparable(String message) {
             super(message);
         }
