@@ -1,8 +1,8 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.member.repair.ReplaceAnswer;
 import dev.cairn.member.repair.ReplaceRequest;
+import dev.cairn.member.repair.ReplaceResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
@@ -129,7 +129,7 @@ class PlantedBug {
     }
 
     /** The answer that a member under repair receives instead of the given one. */
-    ReplaceAnswer onAnswer(ReplaceRequest request, ReplaceAnswer answer) {
+    ReplaceResponse onAnswer(ReplaceRequest request, ReplaceResponse answer) {
         return answer;
     }
 }

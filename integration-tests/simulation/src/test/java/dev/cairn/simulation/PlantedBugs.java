@@ -4,8 +4,8 @@ import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.member.repair.ReplaceAnswer;
 import dev.cairn.member.repair.ReplaceRequest;
+import dev.cairn.member.repair.ReplaceResponse;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.store.MvccStore;
@@ -178,10 +178,10 @@ enum PlantedBugs {
     /** A repair that is told to wait sets the files aside, and joins under the old ID. */
     REPAIR_WITHOUT_REMOVAL("sets its files aside while it is a member", () -> new PlantedBug() {
         @Override
-        ReplaceAnswer onAnswer(ReplaceRequest request, ReplaceAnswer answer) {
+        ReplaceResponse onAnswer(ReplaceRequest request, ReplaceResponse answer) {
             MemberIdentity old = request.identity();
-            return answer.kind() == ReplaceAnswer.Kind.WAIT && old.memberId() != 0
-                    ? new ReplaceAnswer(ReplaceAnswer.Kind.JOIN, "", old, List.of(), "")
+            return answer.kind() == ReplaceResponse.Kind.WAIT && old.memberId() != 0
+                    ? new ReplaceResponse(ReplaceResponse.Kind.JOIN, "", old, List.of(), "")
                     : answer;
         }
     }),
@@ -222,8 +222,8 @@ enum PlantedBugs {
         }
 
         @Override
-        ReplaceAnswer onAnswer(ReplaceRequest request, ReplaceAnswer answer) {
-            return new ReplaceAnswer(answer.kind(), answer.reason(), answer.identity(), answer.members(), "");
+        ReplaceResponse onAnswer(ReplaceRequest request, ReplaceResponse answer) {
+            return new ReplaceResponse(answer.kind(), answer.reason(), answer.identity(), answer.members(), "");
         }
     }),
 

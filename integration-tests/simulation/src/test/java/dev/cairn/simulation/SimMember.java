@@ -31,8 +31,8 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.repair.EmptiedDirectoryException;
 import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.member.repair.ReplaceAnswer;
 import dev.cairn.member.repair.ReplaceRequest;
+import dev.cairn.member.repair.ReplaceResponse;
 import dev.cairn.member.repair.Supervisor;
 import dev.cairn.member.snapshot.ReceivedStores;
 import dev.cairn.member.thread.Duty;
@@ -846,7 +846,7 @@ final class SimMember implements SimNetwork.Host {
             }
         }
 
-        void serve(ReplaceRequest request, Consumer<ReplaceAnswer> reply) {
+        void serve(ReplaceRequest request, Consumer<ReplaceResponse> reply) {
             core.replacements().serve(request, member -> true, reply);
         }
 
@@ -902,7 +902,7 @@ final class SimMember implements SimNetwork.Host {
 
         /** Stands for an urgent pass of the scrub. */
         @Override
-        public @Nullable String againstReplacement() {
+        public @Nullable String replacementRefusal() {
             if (bug.skipsVerification() || !storage.hasUnreadDamage()) {
                 return null;
             }

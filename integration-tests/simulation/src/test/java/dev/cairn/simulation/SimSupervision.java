@@ -2,8 +2,8 @@ package dev.cairn.simulation;
 
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.Repair;
-import dev.cairn.member.repair.ReplaceAnswer;
 import dev.cairn.member.repair.ReplaceRequest;
+import dev.cairn.member.repair.ReplaceResponse;
 import dev.cairn.member.repair.Supervisor;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.telemetry.metrics.RepairMetrics;
@@ -82,10 +82,10 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
 
     /** A request may be served after its sender has given up, or has ended. */
     @Override
-    public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceAnswer> reply) {
+    public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply) {
         SimMember peer = world.machineAt().apply(url);
         AtomicBoolean answered = new AtomicBoolean();
-        Consumer<@Nullable ReplaceAnswer> once = answer -> {
+        Consumer<@Nullable ReplaceResponse> once = answer -> {
             if (!answered.getAndSet(true) && machine.runs(this)) {
                 world.scheduler().note(machine + " hears from " + peer + " on " + request.mode() + ": " + text(answer));
                 reply.accept(answer);
@@ -108,7 +108,7 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         });
     }
 
-    private static String text(@Nullable ReplaceAnswer answer) {
+    private static String text(@Nullable ReplaceResponse answer) {
         return answer == null
                 ? "nothing"
                 : answer.kind() + " " + Long.toHexString(answer.identity().memberId()) + " " + answer.reason();

@@ -66,14 +66,14 @@ final class DirectoryOwners {
         FileOwner ofMember = null;
         for (Path place : places) {
             Path member = place.resolve("member");
-            FileOwner owner = note(member, FileOwner.of(place));
+            FileOwner owner = recordOwner(member, FileOwner.of(place));
             ofMember = ofMember == null ? owner : ofMember;
             // It may be a link to another disk.
-            note(member.resolve("wal"), null);
+            recordOwner(member.resolve("wal"), null);
         }
         for (Path log : logs) {
             if (mayBeLog(log)) {
-                note(log, ofMember);
+                recordOwner(log, ofMember);
             }
         }
     }
@@ -99,7 +99,7 @@ final class DirectoryOwners {
      *
      * @param ifCreated the owner for a directory that does not exist yet
      */
-    private @Nullable FileOwner note(Path directory, @Nullable FileOwner ifCreated) {
+    private @Nullable FileOwner recordOwner(Path directory, @Nullable FileOwner ifCreated) {
         FileOwner owner = Files.exists(directory) ? FileOwner.of(directory) : ifCreated;
         if (owner != null) {
             owners.put(directory, owner);

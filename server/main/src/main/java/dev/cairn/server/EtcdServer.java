@@ -232,7 +232,7 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     private @Nullable String copyRefusal() {
-        return scrub.againstCopy();
+        return scrub.copyRefusal();
     }
 
     /** The services for the client port. */

@@ -82,7 +82,7 @@ public final class Main {
         }
         openFailPoints();
         Outcome outcome = CommandLine.read(List.of(arguments), System.getenv());
-        answer(outcome);
+        exitUnlessStart(outcome);
         if (outcome instanceof Outcome.Start start) {
             run(
                     start.config(),
@@ -91,7 +91,7 @@ public final class Main {
     }
 
     /** Exits if no server is to be started. */
-    private static void answer(Outcome outcome) {
+    private static void exitUnlessStart(Outcome outcome) {
         if (outcome instanceof Outcome.Exit exit) {
             System.out.print(exit.stdout());
             System.out.flush();
@@ -193,7 +193,11 @@ public final class Main {
             throws IOException, StartException, InterruptedException {
         HeapTrimmer trimmer = HeapTrimmer.ofProcess();
         Supervision supervision = new Supervision(
-                config, EventLoops::open, new Metrics(), Main::following, metrics -> start(config, metrics, hint, log));
+                config,
+                EventLoops::open,
+                new Metrics(),
+                Main::nextMetrics,
+                metrics -> start(config, metrics, hint, log));
         Throwable failure = supervision.run(new CompletableFuture<>(), trimmer::run);
         if (failure != null) {
             fail(log, new AtomicBoolean(), "main", failure);
@@ -209,7 +213,7 @@ public final class Main {
     }
 
     /** The counters of repairs go on from one start to the next. */
-    private static Metrics following(Metrics before) {
+    private static Metrics nextMetrics(Metrics before) {
         Metrics next = new Metrics();
         next.repair.continueFrom(before.repair);
         return next;

@@ -137,7 +137,7 @@ record ServerEnvironment(
     }
 
     @Override
-    public @Nullable String againstReplacement() {
+    public @Nullable String replacementRefusal() {
         return auditLog.isBlocked() ? "the peer cannot write its audit" : copyRefusal.get();
     }
 

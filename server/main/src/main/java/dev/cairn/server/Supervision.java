@@ -123,11 +123,11 @@ public final class Supervision implements Supervisor.Host {
             PeerLinks links = new PeerLinks(config, loops, tls, PeerRoutes.DIRECT, metrics, () -> {});
             opened.push(links::close);
             PeerRepairs transport = new PeerRepairs(links.client());
-            ClientPort pages = ClientPort.bindMetrics(config, loops, pages(loops));
-            opened.push(() -> pages.stop(Duration.ZERO));
-            pages.serveMetrics();
+            ClientPort metricsPort = ClientPort.bindMetrics(config, loops, metricsRoutes(loops));
+            opened.push(() -> metricsPort.stop(Duration.ZERO));
+            metricsPort.serveMetrics();
             if (listens) {
-                PeerPort port = PeerPort.bind(config, loops, tls.listeners(), transport::pages, () -> null);
+                PeerPort port = PeerPort.bind(config, loops, tls.listeners(), transport::routes, () -> null);
                 opened.push(() -> port.stop(Duration.ZERO));
                 port.serve();
             }
@@ -139,7 +139,7 @@ public final class Supervision implements Supervisor.Host {
     }
 
     /** A member that waits is alive, because a restart would not help, and not ready. */
-    private Router pages(EventLoops loops) {
+    private Router metricsRoutes(EventLoops loops) {
         Router router = Router.plain();
         Executor loader = loops.threads().newPool("etcd-profile", 1);
         Metrics waiting = metrics;

@@ -17,12 +17,12 @@ import java.util.function.BooleanSupplier;
  * <p>Thread-safe; {@link #check} is confined to one thread, which must not depend on the disk.
  */
 public final class LeaderWatch {
-    private static final int LOOKS_WITHOUT_LEADER = 3;
+    private static final int CHECKS_WITHOUT_LEADER = 3;
 
     private final MemberStatus status;
     private final BooleanSupplier stalled;
     private final CuttableStreams streams = new CuttableStreams();
-    private int looksWithout;
+    private int checksWithoutLeader;
 
     public LeaderWatch(MemberStatus status, BooleanSupplier stalled) {
         this.status = status;
@@ -36,8 +36,8 @@ public final class LeaderWatch {
 
     /** Checks whether there is a leader. To be called once per election timeout. */
     public void check() {
-        looksWithout = status.hasLeader() ? 0 : looksWithout + 1;
-        if (looksWithout >= LOOKS_WITHOUT_LEADER || stalled.getAsBoolean()) {
+        checksWithoutLeader = status.hasLeader() ? 0 : checksWithoutLeader + 1;
+        if (checksWithoutLeader >= CHECKS_WITHOUT_LEADER || stalled.getAsBoolean()) {
             streams.cutAll(EtcdError.NO_LEADER.status());
         }
     }

@@ -41,7 +41,7 @@ public final class PrefixMonitor implements Runnable {
     /** The quotas at the previous run. */
     private Map<ByteString, QuotaUsage> known = Map.of();
 
-    private boolean showedAll;
+    private boolean exportedAll;
 
     private volatile boolean scanning;
     private volatile long nextScanNanos = System.nanoTime();
@@ -63,7 +63,7 @@ public final class PrefixMonitor implements Runnable {
     public void run() {
         store.sampledWrites().nextInterval();
         store.sampledReads().nextInterval();
-        showQuotas();
+        exportQuotas();
         if (!named.isEmpty() && !scanning && System.nanoTime() - nextScanNanos >= 0) {
             scanning = true;
             try {
@@ -74,19 +74,19 @@ public final class PrefixMonitor implements Runnable {
         }
     }
 
-    private void showQuotas() {
-        boolean showsAll = !authenticating.getAsBoolean();
+    private void exportQuotas() {
+        boolean exportsAll = !authenticating.getAsBoolean();
         Map<ByteString, QuotaUsage> current = new HashMap<>();
         for (QuotaUsage usage : store.quotas().list()) {
             PrefixQuota quota = usage.getQuota();
             current.put(quota.getPrefix(), usage);
             QuotaUsage before = known.getOrDefault(quota.getPrefix(), QuotaUsage.getDefaultInstance());
-            if (usage.equals(before) && showsAll == showedAll) {
+            if (usage.equals(before) && exportsAll == exportedAll) {
                 continue;
             }
             String prefix = KeyText.of(quota.getPrefix());
-            if (showsAll || named.contains(quota.getPrefix())) {
-                show(prefix, usage);
+            if (exportsAll || named.contains(quota.getPrefix())) {
+                export(prefix, usage);
             } else {
                 metrics.removeQuota(prefix);
             }
@@ -105,10 +105,10 @@ public final class PrefixMonitor implements Runnable {
                 .filter(prefix -> !current.containsKey(prefix))
                 .forEach(prefix -> metrics.removeQuota(KeyText.of(prefix)));
         known = current;
-        showedAll = showsAll;
+        exportedAll = exportsAll;
     }
 
-    private void show(String prefix, QuotaUsage usage) {
+    private void export(String prefix, QuotaUsage usage) {
         PrefixQuota quota = usage.getQuota();
         metrics.setQuota(prefix, PrefixMetrics.KEYS, usage.getKeys(), quota.getSoftKeys(), quota.getMaxKeys());
         metrics.setQuota(prefix, PrefixMetrics.BYTES, usage.getBytes(), quota.getSoftBytes(), quota.getMaxBytes());

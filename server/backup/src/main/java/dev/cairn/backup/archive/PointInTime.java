@@ -337,7 +337,8 @@ public final class PointInTime {
                             ? Math.min(at.revision(), group.complete())
                             : group.complete();
                     compare(segment, group, upTo, nextAfter);
-                    note(group, before, target instanceof Target.AtRevision at ? at.revision() : Long.MAX_VALUE);
+                    collectLeases(
+                            group, before, target instanceof Target.AtRevision at ? at.revision() : Long.MAX_VALUE);
                     reached = Math.max(reached, upTo);
                     if (target instanceof Target.AtTime && (seenUntil == null || time.isAfter(seenUntil))) {
                         seenUntil = time;
@@ -382,7 +383,7 @@ public final class PointInTime {
         }
 
         /** Collects the leases of a group, and notes those to which keys up to the target are attached. */
-        private void note(Group group, long behind, long limit) throws ArchiveException {
+        private void collectLeases(Group group, long behind, long limit) throws ArchiveException {
             for (Group.LeaseRow lease : group.leases()) {
                 leases.put(
                         ByteBuffer.allocate(Long.BYTES).putLong(lease.id()).array(),

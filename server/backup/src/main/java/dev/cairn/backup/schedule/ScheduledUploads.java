@@ -110,7 +110,7 @@ final class ScheduledUploads implements AutoCloseable {
             archive.line().stream().filter(uploads::mustLeave).forEach(archive::leave);
         }
         if (!leading.getAsBoolean()) {
-            uploads.follow();
+            uploads.resetAsFollower();
         }
         fullWorker.offer(this::checkFulls);
         segmentWorker.offer(() -> checkSegments(archive == null ? () -> null : archive::openFile));

@@ -52,7 +52,7 @@ final class UploadedState {
     }
 
     /** The bucket restores the state of this time, and at least this revision. */
-    synchronized void note(Instant time, long reached) {
+    synchronized void advance(Instant time, long reached) {
         long ageMillis = clock.millis() - time.toEpochMilli();
         // A date in the future says nothing about the age. That of a full backup is rounded up.
         long at = ageMillis < -1000

@@ -105,7 +105,7 @@ final class Uploads {
     }
 
     /** Called once a second while another member leads, whose uploads this one does not see. Any thread. */
-    void follow() {
+    void resetAsFollower() {
         restorable.restart();
         others.forget();
     }
@@ -147,7 +147,7 @@ final class Uploads {
         copyLinks(directory, listing);
         Retention retention = retention();
         if (!restorable.isKnown()) {
-            noteNames(sound(listing.usable()), retention);
+            estimateProgress(sound(listing.usable()), retention);
         }
         Catalog stored = settled(listing);
         Set<Full> wanted = wanted(local, stored, retention);
@@ -183,7 +183,7 @@ final class Uploads {
         boolean follows = full.line().isPresent()
                 && listing.usable().fulls().stream()
                         .anyMatch(older -> older.line().equals(full.line()));
-        restorable.note(full.time(), follows ? 0 : full.revision());
+        restorable.advance(full.time(), follows ? 0 : full.revision());
         LOG.atInfo()
                 .setMessage("uploaded full backup")
                 .addKeyValue("file", full.file())
@@ -388,7 +388,7 @@ final class Uploads {
                 .filter(full -> listing.bytes().containsKey(full.file()))
                 .toList();
         if (newest != null && !mustLeave(newest.line()) && new Catalog(common, List.of()).hasFullFor(newest)) {
-            noteEnd(newest);
+            recordEnd(newest);
         }
     }
 
@@ -456,20 +456,20 @@ final class Uploads {
     }
 
     /** Tells a new leader roughly how far its predecessor got, until it has uploaded something itself. */
-    private void noteNames(Catalog stored, Retention retention) {
-        retention.newestFirst(stored.fulls()).forEach(full -> restorable.note(full.time(), full.revision()));
+    private void estimateProgress(Catalog stored, Retention retention) {
+        retention.newestFirst(stored.fulls()).forEach(full -> restorable.advance(full.time(), full.revision()));
         for (Segment segment : stored.segments()) {
             if (segment.member() != member && stored.hasFullFor(segment)) {
                 // Names do not show a gap, so they vouch for no revision.
-                restorable.note(Instant.ofEpochMilli(segment.created()), 0);
+                restorable.advance(Instant.ofEpochMilli(segment.created()), 0);
             }
         }
     }
 
-    private void noteEnd(Segment segment) throws IOException {
+    private void recordEnd(Segment segment) throws IOException {
         try (SegmentReader reader = SegmentReader.open(segment)) {
             for (Group group = reader.next(); group != null; group = reader.next()) {
-                restorable.note(Instant.ofEpochMilli(group.time()), group.complete());
+                restorable.advance(Instant.ofEpochMilli(group.time()), group.complete());
             }
         }
     }

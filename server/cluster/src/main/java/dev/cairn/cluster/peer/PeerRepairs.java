@@ -6,9 +6,9 @@ import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.Repair;
 import dev.cairn.member.repair.RepairFormat;
-import dev.cairn.member.repair.ReplaceAnswer;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
+import dev.cairn.member.repair.ReplaceResponse;
 import dev.cairn.member.repair.Replacements;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerUrl;
@@ -57,11 +57,11 @@ public final class PeerRepairs implements Repair.Transport {
     }
 
     @Override
-    public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceAnswer> reply) {
+    public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply) {
         String path = Objects.requireNonNull(PATHS.get(request.mode()));
         client.exchange("POST", url, path, Map.of(), RepairFormat.encode(request), LIMIT)
                 .whenComplete((response, failure) -> {
-                    ReplaceAnswer answer = response == null ? null : answer(response);
+                    ReplaceResponse answer = response == null ? null : decode(response);
                     if (answer == null) {
                         LOG.debug("repair: no answer from {}: {}", url, response == null ? failure : response.status());
                     }
@@ -77,17 +77,17 @@ public final class PeerRepairs implements Repair.Transport {
     }
 
     /** What the peer URLs serve while the member waits. */
-    public Router pages() {
+    public Router routes() {
         Router router = Router.plain();
         router.get(PROCESS, request -> completedFuture(HttpResponse.plain(200, token)));
         return router;
     }
 
-    private static @Nullable ReplaceAnswer answer(PeerClient.Reply response) {
+    private static @Nullable ReplaceResponse decode(PeerClient.Reply response) {
         try {
             return response.status() == 200
-                    ? RepairFormat.answer(response.body())
-                    : response.status() == 404 ? ReplaceAnswer.UNKNOWN : null;
+                    ? RepairFormat.response(response.body())
+                    : response.status() == 404 ? ReplaceResponse.UNKNOWN : null;
         } catch (IOException e) {
             return null;
         }

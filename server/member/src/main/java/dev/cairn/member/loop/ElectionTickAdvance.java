@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 public final class ElectionTickAdvance implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionTickAdvance.class);
 
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final int TICKS_LEFT = 2;
 
@@ -33,7 +33,7 @@ public final class ElectionTickAdvance implements Duty {
         this.activePeers = activePeers;
         this.ticks = electionTicks - TICKS_LEFT;
         this.endNanos = nowNanos + LIMIT_NANOS;
-        this.nextNanos = ticks > 0 ? nowNanos + LOOK_NANOS : Long.MAX_VALUE;
+        this.nextNanos = ticks > 0 ? nowNanos + CHECK_NANOS : Long.MAX_VALUE;
     }
 
     @Override
@@ -41,7 +41,7 @@ public final class ElectionTickAdvance implements Duty {
         if (nextNanos == Long.MAX_VALUE || nowNanos - nextNanos < 0) {
             return 0;
         }
-        nextNanos = nowNanos + LOOK_NANOS;
+        nextNanos = nowNanos + CHECK_NANOS;
         if (activePeers.getAsInt() >= PEERS_MIN) {
             LOG.atInfo()
                     .setMessage("initialized peer connections; fast-forwarding election ticks")

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StallHandOver implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(StallHandOver.class);
-    private static final int LOOKS_PER_TIMEOUT = 4;
+    private static final int CHECKS_PER_TIMEOUT = 4;
     private static final int PAUSE_TIMEOUTS = 5;
 
     private final Cluster cluster;
@@ -63,7 +63,7 @@ public final class StallHandOver implements Duty {
         if (nowNanos - nextNanos < 0) {
             return 0;
         }
-        nextNanos = nowNanos + timeoutNanos / LOOKS_PER_TIMEOUT;
+        nextNanos = nowNanos + timeoutNanos / CHECKS_PER_TIMEOUT;
         long self = cluster.localId();
         long since = stalled.applyAsLong(nowNanos);
         if (since < timeoutNanos || status.leader() != self) {

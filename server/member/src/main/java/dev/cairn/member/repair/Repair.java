@@ -5,8 +5,8 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.repair.ReplaceAnswer.Kind;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
+import dev.cairn.member.repair.ReplaceResponse.Kind;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
@@ -31,7 +31,7 @@ public final class Repair {
     /** Carries requests. No method blocks, and each calls {@code reply} once, within a time limit, on any thread. */
     public interface Transport {
         /** @param reply receives null if the peer does not respond */
-        void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceAnswer> reply);
+        void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply);
 
         /** Finds out whether this URL leads to this process. */
         void leadsHere(String url, Consumer<Boolean> reply);
@@ -48,12 +48,12 @@ public final class Repair {
     private final SortedSet<String> peers;
 
     private final Deque<String> unasked = new ArrayDeque<>();
-    private final Map<String, ReplaceAnswer> answers = new TreeMap<>();
+    private final Map<String, ReplaceResponse> answers = new TreeMap<>();
     /** The connected voters, as the peers that are ready report them. */
     private final Set<Member> voters = new LinkedHashSet<>();
 
     private Mode mode = Mode.CHECK;
-    private @Nullable ReplaceAnswer outcome;
+    private @Nullable ReplaceResponse outcome;
 
     /** Null while a request is in flight. */
     private volatile @Nullable Runnable next;
@@ -80,7 +80,7 @@ public final class Repair {
 
     /** Returns the outcome; null until there is one. A member that serves gets READY in place of its replacement. */
     @Nullable
-    ReplaceAnswer advance() {
+    ReplaceResponse advance() {
         for (Runnable step = next; step != null; step = next) {
             next = null;
             step.run();
@@ -101,7 +101,7 @@ public final class Repair {
                 answer -> next = () -> heard(url, answer));
     }
 
-    private void heard(String url, @Nullable ReplaceAnswer answer) {
+    private void heard(String url, @Nullable ReplaceResponse answer) {
         if (answer != null) {
             boolean unproven = isOutdated()
                     && answer.identity().memberId() != 0
@@ -127,8 +127,8 @@ public final class Repair {
 
     private void decide() {
         // A peer that says WAIT may know better than one that says REMOVED.
-        ReplaceAnswer best = answers.values().stream()
-                .min(Comparator.comparing(ReplaceAnswer::kind))
+        ReplaceResponse best = answers.values().stream()
+                .min(Comparator.comparing(ReplaceResponse::kind))
                 .orElse(null);
         // Earlier releases know no dry run, but may grant the request.
         if (best == null || (best.kind() == Kind.UNKNOWN && (mode != Mode.CHECK || serving || isOutdated()))) {
@@ -146,11 +146,11 @@ public final class Repair {
 
     private void compareIfAllAgree() {
         for (Member voter : voters) {
-            ReplaceAnswer own = voter.peerUrls().stream()
+            ReplaceResponse own = voter.peerUrls().stream()
                     .map(answers::get)
                     .filter(Objects::nonNull)
                     .findFirst()
-                    .orElse(ReplaceAnswer.of(Kind.WAIT, "no response"));
+                    .orElse(ReplaceResponse.of(Kind.WAIT, "no response"));
             if (own.kind() != Kind.READY && own.kind() != Kind.UNKNOWN) {
                 postpone("member " + RepairRules.label(voter) + ": " + own.reason());
                 return;
@@ -184,6 +184,6 @@ public final class Repair {
     }
 
     private void postpone(String reason) {
-        outcome = ReplaceAnswer.of(Kind.WAIT, reason);
+        outcome = ReplaceResponse.of(Kind.WAIT, reason);
     }
 }

@@ -87,7 +87,7 @@ public class RepairFiles {
 
     /** Why the files could not be set aside; null if they could. A rename never leaves its mount, so one is tried. */
     @Nullable
-    String againstMove() {
+    String moveRefusal() {
         for (Path directory : List.of(wal, member.resolve("lmdb"), member.resolve("snap"))) {
             Path probe = directory.resolve("repair.tmp");
             Path beside = directory.resolveSibling("repair.tmp");
@@ -109,11 +109,11 @@ public class RepairFiles {
         return null;
     }
 
-    /** As {@link #againstMove}, for a member that serves: there must be room for a snapshot and the new store. */
+    /** As {@link #moveRefusal}, for a member that serves: there must be room for a snapshot and the new store. */
     @Nullable
-    String againstStop(long snapshotBytes) throws IOException {
+    String stopRefusal(long snapshotBytes) throws IOException {
         long bytes = snapshotBytes + bytes(member.resolve("lmdb")) + SPARE_BYTES;
-        return freeBytes() < bytes ? "no room to receive a store: " + bytes + " bytes must be free" : againstMove();
+        return freeBytes() < bytes ? "no room to receive a store: " + bytes + " bytes must be free" : moveRefusal();
     }
 
     /** Deletes what an earlier repair has set aside, or renames it if it may be the only copy. */

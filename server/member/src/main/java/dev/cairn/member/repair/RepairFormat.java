@@ -32,7 +32,7 @@ public final class RepairFormat {
         return end(json.field("replica", request.replica()));
     }
 
-    public static byte[] encode(ReplaceAnswer answer) {
+    public static byte[] encode(ReplaceResponse answer) {
         JsonWriter json = begin(answer.identity()).field("kind", answer.kind().name());
         return end(json.field("directories", answer.directoryIds()), answer.reason(), answer.members());
     }
@@ -49,11 +49,11 @@ public final class RepairFormat {
         });
     }
 
-    public static ReplaceAnswer answer(byte[] bytes) throws IOException {
+    public static ReplaceResponse response(byte[] bytes) throws IOException {
         return read(bytes, json -> {
-            ReplaceAnswer.Kind kind = ReplaceAnswer.Kind.valueOf(text(json, "kind"));
+            ReplaceResponse.Kind kind = ReplaceResponse.Kind.valueOf(text(json, "kind"));
             String directories = json.has("directories") ? text(json, "directories") : "";
-            return new ReplaceAnswer(kind, text(json, "reason"), identity(json), members(json), directories);
+            return new ReplaceResponse(kind, text(json, "reason"), identity(json), members(json), directories);
         });
     }
 

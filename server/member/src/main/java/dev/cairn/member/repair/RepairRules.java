@@ -49,7 +49,7 @@ final class RepairRules {
 
     /** Why the member may not be removed now; null if it may. It is never removed unless a successor could follow. */
     @Nullable
-    String againstRemoval(Cluster.View view, Member old, boolean mayBeConnected) {
+    String removalRefusal(Cluster.View view, Member old, boolean mayBeConnected) {
         if (!mayBeConnected && peers.isActive(old.id())) {
             return "member " + label(old) + " is still connected";
         }
@@ -58,13 +58,13 @@ final class RepairRules {
                 return "member " + label(other.member()) + " is being repaired";
             }
         }
-        String reason = againstSuccessor(view, old);
-        return reason != null ? reason : againstRepeat(view, old);
+        String reason = successorRefusal(view, old);
+        return reason != null ? reason : repeatRefusal(view, old);
     }
 
     /** Why no successor of this member, which may be removed already, may be added now; null if one may. */
     @Nullable
-    String againstSuccessor(Cluster.View view, Member old) {
+    String successorRefusal(Cluster.View view, Member old) {
         long sinceNanos = host.clock().nanos() - HEALTHY.toNanos();
         List<Member> voters = view.voters();
         long healthy = sources(view, old.id()).stream()
@@ -88,7 +88,7 @@ final class RepairRules {
                 : "no room for a learner: the cluster has " + learners + ", and --max-learners is " + learnersMax;
     }
 
-    private @Nullable String againstRepeat(Cluster.View view, Member old) {
+    private @Nullable String repeatRefusal(Cluster.View view, Member old) {
         List<Duration> ages = view.replaced().stream()
                 .filter(earlier -> earlier.member().hasAnyOf(old.peerUrls()))
                 .map(this::age)

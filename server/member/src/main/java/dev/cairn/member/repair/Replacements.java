@@ -15,8 +15,8 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.membership.Replaced;
-import dev.cairn.member.repair.ReplaceAnswer.Kind;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
+import dev.cairn.member.repair.ReplaceResponse.Kind;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -66,7 +66,7 @@ public final class Replacements {
     public interface Host {
         /** Why this member cannot take part in a replacement now, above all by sending its store; null if it can. */
         @Nullable
-        String againstReplacement();
+        String replacementRefusal();
 
         NanoClock clock();
 
@@ -96,7 +96,7 @@ public final class Replacements {
      * @param mayAsk whether the sender of the request has proved to be a given member
      * @param reply called once, on any thread; each step ends within the timeout of a request
      */
-    public void serve(ReplaceRequest request, Predicate<Member> mayAsk, Consumer<ReplaceAnswer> reply) {
+    public void serve(ReplaceRequest request, Predicate<Member> mayAsk, Consumer<ReplaceResponse> reply) {
         long clusterId = request.identity().clusterId();
         Cluster.View view = parts.cluster().view();
         int connected = rules.sources(view, 0).size();
@@ -106,26 +106,26 @@ public final class Replacements {
         } else if (!parts.config().allowReplacements()) {
             reply.accept(refuse(request, "a peer has --allow-replacements=false"));
         } else if (!parts.status().hasLeader()) {
-            reply.accept(ReplaceAnswer.of(Kind.WAIT, "no quorum without this member: the peer has no leader"));
+            reply.accept(ReplaceResponse.of(Kind.WAIT, "no quorum without this member: the peer has no leader"));
         } else if (connected <= view.voters().size() / 2) {
             // At once, because the member that asks may be needed for the quorum.
             String count = connected + " of " + view.voters().size() + " voters are connected";
-            reply.accept(ReplaceAnswer.of(Kind.WAIT, "no quorum without this member: " + count));
+            reply.accept(ReplaceResponse.of(Kind.WAIT, "no quorum without this member: " + count));
         } else if (request.mode() != Mode.REPLACE || busy.compareAndSet(false, true)) {
             new Serving(request, mayAsk, reply).next();
         } else {
-            reply.accept(ReplaceAnswer.of(Kind.WAIT, "the peer is busy with another request for a repair"));
+            reply.accept(ReplaceResponse.of(Kind.WAIT, "the peer is busy with another request for a repair"));
         }
     }
 
-    private ReplaceAnswer refuse(ReplaceRequest request, String reason) {
+    private ReplaceResponse refuse(ReplaceRequest request, String reason) {
         metrics.refused.increment();
         LOG.atWarn()
                 .setMessage("repair: refused a request")
                 .addKeyValue("name", request.name())
                 .addKeyValue("reason", reason)
                 .log();
-        return ReplaceAnswer.of(Kind.WAIT, reason);
+        return ReplaceResponse.of(Kind.WAIT, reason);
     }
 
     /** One request. Its steps run one after the other, on the threads that complete them. */
@@ -133,9 +133,9 @@ public final class Replacements {
         private final ReplaceRequest request;
         private final long oldId;
         private final Predicate<Member> mayAsk;
-        private final Consumer<ReplaceAnswer> reply;
+        private final Consumer<ReplaceResponse> reply;
 
-        Serving(ReplaceRequest request, Predicate<Member> mayAsk, Consumer<ReplaceAnswer> reply) {
+        Serving(ReplaceRequest request, Predicate<Member> mayAsk, Consumer<ReplaceResponse> reply) {
             this.request = request;
             this.oldId = request.identity().memberId();
             this.mayAsk = mayAsk;
@@ -152,7 +152,7 @@ public final class Replacements {
         private void step(Cluster.View view) {
             Member subject = subject(view);
             if (subject == null) {
-                end(ReplaceAnswer.of(
+                end(ReplaceResponse.of(
                         Kind.REMOVED, "no member has the peer URLs " + String.join(",", request.peerUrls())));
                 return;
             }
@@ -164,7 +164,7 @@ public final class Replacements {
             } else if (subject.id() == oldId && subject.peerUrls().equals(request.peerUrls())) {
                 if (present) {
                     remove(view, subject);
-                } else if (mayChange(view, subject, rules.againstSuccessor(view, subject)) && !disarm()) {
+                } else if (mayChange(view, subject, rules.successorRefusal(view, subject)) && !disarm()) {
                     add(view, subject);
                 }
             } else if (present && oldIsRemoved && !subject.started()) {
@@ -175,7 +175,7 @@ public final class Replacements {
                     end(answer(Kind.JOIN, view, subject));
                 }
             } else if (oldIsRemoved && !wasReplaced(view)) {
-                end(ReplaceAnswer.of(Kind.REMOVED, "member " + RepairRules.label(subject) + " has taken its place"));
+                end(ReplaceResponse.of(Kind.REMOVED, "member " + RepairRules.label(subject) + " has taken its place"));
             } else {
                 end(answer(Kind.IDENTIFIED, view, subject));
             }
@@ -224,8 +224,8 @@ public final class Replacements {
         }
 
         /** Ends the request unless the membership is to be changed now. */
-        private boolean mayChange(Cluster.View view, Member old, @Nullable String againstRules) {
-            String obstacle = againstRules != null ? againstRules : host.againstReplacement();
+        private boolean mayChange(Cluster.View view, Member old, @Nullable String ruleRefusal) {
+            String obstacle = ruleRefusal != null ? ruleRefusal : host.replacementRefusal();
             if (obstacle == null && request.mode() == Mode.COMPARE) {
                 obstacle = parts.difference().apply(old.id());
             }
@@ -238,7 +238,7 @@ public final class Replacements {
         }
 
         private void remove(Cluster.View view, Member old) {
-            if (!mayChange(view, old, rules.againstRemoval(view, old, request.mode() != Mode.REPLACE))) {
+            if (!mayChange(view, old, rules.removalRefusal(view, old, request.mode() != Mode.REPLACE))) {
                 return;
             }
             boolean staysLearner = old.learner() && !old.equals(RepairIds.awaitingPromotion(local.clusterId(), view));
@@ -299,21 +299,21 @@ public final class Replacements {
                     });
         }
 
-        private ReplaceAnswer answer(Kind kind, Cluster.View view, Member subject) {
+        private ReplaceResponse answer(Kind kind, Cluster.View view, Member subject) {
             List<Member> members =
                     new ArrayList<>(kind == Kind.READY ? rules.sources(view, subject.id()) : view.members());
             if (kind != Kind.READY && !members.contains(subject)) {
                 members.add(subject);
             }
             MemberIdentity identity = new MemberIdentity(local.clusterId(), subject.id());
-            return new ReplaceAnswer(kind, "", identity, members, host.directoryIds());
+            return new ReplaceResponse(kind, "", identity, members, host.directoryIds());
         }
 
         private void postpone(String reason) {
-            end(ReplaceAnswer.of(Kind.WAIT, reason));
+            end(ReplaceResponse.of(Kind.WAIT, reason));
         }
 
-        private void end(ReplaceAnswer answer) {
+        private void end(ReplaceResponse answer) {
             if (request.mode() == Mode.REPLACE) {
                 busy.set(false);
             }

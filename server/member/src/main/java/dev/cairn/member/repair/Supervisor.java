@@ -12,7 +12,7 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairRecord.Step;
-import dev.cairn.member.repair.ReplaceAnswer.Kind;
+import dev.cairn.member.repair.ReplaceResponse.Kind;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.LostLogException;
@@ -249,10 +249,10 @@ public final class Supervisor implements Duty {
             return;
         }
         dueNanos = nowNanos;
-        ReplaceAnswer answer = advance(member.transport());
+        ReplaceResponse answer = advance(member.transport());
         if (answer != null) {
             long bytes = member.snapshotBytes().getAsLong();
-            String obstacle = answer.kind() == Kind.READY ? files.againstStop(bytes) : answer.reason();
+            String obstacle = answer.kind() == Kind.READY ? files.stopRefusal(bytes) : answer.reason();
             if (obstacle != null || !begin(damage, record.members(), nowNanos)) {
                 postpone(Objects.requireNonNullElse(obstacle, "the repair cannot begin"), nowNanos);
             }
@@ -290,7 +290,7 @@ public final class Supervisor implements Duty {
         boolean alone = members.size() <= 1
                 && (record.identity().memberId() != 0
                         || config.initialPeerUrlsOfOthers().isEmpty());
-        String obstacle = alone ? "this member knows no other member" : files.againstMove();
+        String obstacle = alone ? "this member knows no other member" : files.moveRefusal();
         if (obstacle != null) {
             LOG.warn("repair: impossible; {}", obstacle);
             return false;
@@ -331,7 +331,7 @@ public final class Supervisor implements Duty {
         if (nowNanos - dueNanos < 0) {
             return;
         }
-        ReplaceAnswer answer = advance(paused.transport());
+        ReplaceResponse answer = advance(paused.transport());
         if (answer == null) {
             return;
         }
@@ -364,15 +364,15 @@ public final class Supervisor implements Duty {
     }
 
     /** Returns the outcome of the round when it has one. The next call begins another round. */
-    private @Nullable ReplaceAnswer advance(Repair.Transport transport) throws IOException {
+    private @Nullable ReplaceResponse advance(Repair.Transport transport) throws IOException {
         Repair asking = round == null ? new Repair(config, record, files.servedIds(), run != null, transport) : round;
-        ReplaceAnswer answer = asking.advance();
+        ReplaceResponse answer = asking.advance();
         round = answer == null ? asking : null;
         return answer;
     }
 
     /** Whether the peer knows the member by these very files, which then hold a part of this cluster's history. */
-    private boolean isContained(ReplaceAnswer answer) throws IOException {
+    private boolean isContained(ReplaceResponse answer) throws IOException {
         // Sound files stay in any case: after --force-new-cluster they may hold writes that the cluster lacks.
         return !record.isOutdated() && DirectoryIds.confirm(answer.directoryIds(), files.servedIds());
     }

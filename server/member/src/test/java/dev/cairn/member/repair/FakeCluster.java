@@ -107,7 +107,7 @@ final class FakeCluster implements RaftGroup, PeerActivity, MemberStatus, Replac
     }
 
     @Override
-    public @Nullable String againstReplacement() {
+    public @Nullable String replacementRefusal() {
         return obstacle;
     }
 

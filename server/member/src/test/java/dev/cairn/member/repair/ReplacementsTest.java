@@ -8,8 +8,8 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.member.repair.ReplaceAnswer.Kind;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
+import dev.cairn.member.repair.ReplaceResponse.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,20 +29,20 @@ class ReplacementsTest {
                 new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false, mode);
     }
 
-    private ReplaceAnswer ask(ReplaceRequest request, Predicate<Member> mayAsk) {
-        List<ReplaceAnswer> answers = new ArrayList<>();
+    private ReplaceResponse ask(ReplaceRequest request, Predicate<Member> mayAsk) {
+        List<ReplaceResponse> answers = new ArrayList<>();
         fake.newPeer().serve(request, mayAsk, answers::add);
         fake.applyAll();
         assertThat(answers).hasSize(1);
         return answers.get(0);
     }
 
-    private ReplaceAnswer ask(long member, long id) {
+    private ReplaceResponse ask(long member, long id) {
         fake.connected.remove(id);
         return ask(request(member, id), any -> true);
     }
 
-    private void assertWaits(ReplaceAnswer answer, String reason, long stillMember) {
+    private void assertWaits(ReplaceResponse answer, String reason, long stillMember) {
         assertThat(answer.kind()).isEqualTo(Kind.WAIT);
         assertThat(answer.reason()).contains(reason);
         assertThat(fake.cluster.view().member(stillMember)).isNotNull();
@@ -50,7 +50,7 @@ class ReplacementsTest {
 
     /** Repairs the member to the end; returns its new ID. */
     private long repair(long member, long id) {
-        ReplaceAnswer answer = ask(member, id);
+        ReplaceResponse answer = ask(member, id);
         assertThat(answer.kind()).as(answer.reason()).isEqualTo(Kind.JOIN);
         long successor = answer.identity().memberId();
         fake.cluster.updateAttributes(successor, "m" + member, List.of());
@@ -70,7 +70,7 @@ class ReplacementsTest {
 
     @Test
     void shouldReplaceAVoterOnceHoweverOftenItAsks() {
-        ReplaceAnswer answer = ask(3, 3);
+        ReplaceResponse answer = ask(3, 3);
         long successor = answer.identity().memberId();
 
         assertThat(answer.kind()).isEqualTo(Kind.JOIN);
@@ -84,7 +84,7 @@ class ReplacementsTest {
     @Test
     void shouldChangeNothingInADryRun() {
         assertWaits(ask(request(3, 3, Mode.REPLACE), any -> true), "still connected", 3);
-        ReplaceAnswer answer = ask(request(3, 3, Mode.COMPARE), any -> true);
+        ReplaceResponse answer = ask(request(3, 3, Mode.COMPARE), any -> true);
         assertThat(answer.kind()).isEqualTo(Kind.READY);
         assertThat(answer.members()).extracting(Member::id).containsExactly(1L, 2L);
         assertThat(fake.cluster.view().removed()).isEmpty();
@@ -120,7 +120,7 @@ class ReplacementsTest {
         long successor = repair(3, 3);
         fake.connected.remove(successor);
 
-        ReplaceAnswer late = ask(3, 3);
+        ReplaceResponse late = ask(3, 3);
 
         assertThat(late.kind()).isEqualTo(Kind.IDENTIFIED);
         assertThat(late.identity().memberId()).isEqualTo(successor);
@@ -192,7 +192,7 @@ class ReplacementsTest {
         fake.cluster.remove(3);
         fake.cluster.add(new Member(9, urls(3), false, "", List.of()));
 
-        ReplaceAnswer answer = ask(3, 3);
+        ReplaceResponse answer = ask(3, 3);
 
         assertThat(answer.kind()).isEqualTo(Kind.JOIN);
         assertThat(answer.identity().memberId()).isEqualTo(9);
@@ -203,13 +203,13 @@ class ReplacementsTest {
         fake = new FakeCluster(5);
         fake.learnersMax = 3;
         fake.connected.removeAll(List.of(4L, 5L));
-        List<ReplaceAnswer> answers = new ArrayList<>();
+        List<ReplaceResponse> answers = new ArrayList<>();
 
         fake.newPeer().serve(request(4, 4), any -> true, answers::add);
         fake.newPeer().serve(request(5, 5), any -> true, answers::add);
         fake.applyAll();
 
-        assertThat(answers).extracting(ReplaceAnswer::kind).containsExactly(Kind.JOIN, Kind.WAIT);
+        assertThat(answers).extracting(ReplaceResponse::kind).containsExactly(Kind.JOIN, Kind.WAIT);
         assertThat(ask(5, 5).reason()).contains("is being repaired");
         assertThat(fake.cluster.view().members()).filteredOn(Member::learner).hasSize(1);
         repair(4, 4);
@@ -232,7 +232,7 @@ class ReplacementsTest {
         assertWaits(ask(3, 3), "--max-learners is 1", 3);
         fake.connected.add(3L);
 
-        ReplaceAnswer answer = ask(4, 4);
+        ReplaceResponse answer = ask(4, 4);
 
         assertThat(answer.kind()).isEqualTo(Kind.JOIN);
         assertThat(RepairIds.awaitsPromotion(fake.cluster, answer.identity().memberId()))

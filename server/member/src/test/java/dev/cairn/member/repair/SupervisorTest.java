@@ -40,7 +40,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     private final FakeCluster fake = new FakeCluster(3);
     private final RepairMetrics metrics = new Metrics().repair;
     private final List<Mode> asked = new ArrayList<>();
-    private @Nullable ReplaceAnswer secondPeer = ReplaceAnswer.UNKNOWN;
+    private @Nullable ReplaceResponse secondPeer = ReplaceResponse.UNKNOWN;
     private boolean firstPeerIsEarlier;
     private boolean ownsUrl = true;
     private long freeBytes = Long.MAX_VALUE;
@@ -141,11 +141,11 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Override
-    public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceAnswer> reply) {
+    public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply) {
         if (urls(2).contains(url)) {
             reply.accept(secondPeer);
         } else if (firstPeerIsEarlier && request.mode() != Mode.REPLACE) {
-            reply.accept(ReplaceAnswer.UNKNOWN);
+            reply.accept(ReplaceResponse.UNKNOWN);
         } else {
             asked.add(request.mode());
             fake.newPeer().serve(request, any -> true, reply::accept);
@@ -325,7 +325,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
 
     @Test
     void shouldWaitUntilEveryConnectedVoterAgrees() throws Exception {
-        secondPeer = ReplaceAnswer.of(ReplaceAnswer.Kind.WAIT, "its files are damaged too");
+        secondPeer = ReplaceResponse.of(ReplaceResponse.Kind.WAIT, "its files are damaged too");
         Supervisor supervisor = run(process(), 30);
         assertThat(supervisor.waitingFor()).contains("damaged too");
         secondPeer = null;
@@ -333,7 +333,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         assertThat(asked).as("computing a hash would end a damaged voter").containsOnly(Mode.CHECK);
         assertUntouched();
 
-        secondPeer = ReplaceAnswer.UNKNOWN;
+        secondPeer = ReplaceResponse.UNKNOWN;
         run(supervisor, 30);
         assertReplaced();
     }

@@ -248,7 +248,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
                 while (prepared.size() > PREPARED_MAX) {
                     superfluous.add(prepared.pollFirstEntry().getValue());
                 }
-                noteLeast();
+                updateLeastPrepared();
             }
         }
         superfluous.forEach(Prepared::remove);
@@ -269,7 +269,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
             NavigableMap<Long, Prepared> earlier = prepared.headMap(metadata.index(), false);
             superfluous = List.copyOf(earlier.values());
             earlier.clear();
-            noteLeast();
+            updateLeastPrepared();
         }
         superfluous.forEach(Prepared::remove);
         if (found == null) {
@@ -278,7 +278,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         return found.store();
     }
 
-    private void noteLeast() {
+    private void updateLeastPrepared() {
         leastPrepared = prepared.isEmpty() ? Long.MAX_VALUE : prepared.firstKey();
     }
 
@@ -296,7 +296,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
             NavigableMap<Long, Prepared> earlier = prepared.headMap(index, true);
             overtaken = List.copyOf(earlier.values());
             earlier.clear();
-            noteLeast();
+            updateLeastPrepared();
         }
         try {
             removing.execute(() -> overtaken.forEach(Prepared::remove));
@@ -322,7 +322,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
             closed = true;
             left = List.copyOf(prepared.values());
             prepared.clear();
-            noteLeast();
+            updateLeastPrepared();
         }
         left.forEach(Prepared::remove);
     }

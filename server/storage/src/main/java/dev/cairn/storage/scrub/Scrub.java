@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * disk and is never interrupted. It stops before the store and the log are closed.
  *
  * <p>Damage that it finds has not hurt anybody yet, and the member may be needed for a quorum. So it is logged and
- * shown in the metrics, and never ends the member. {@link #damage} and {@link #againstCopy} are thread-safe.
+ * shown in the metrics, and never ends the member. {@link #damage} and {@link #copyRefusal} are thread-safe.
  */
 public final class Scrub implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
@@ -110,7 +110,7 @@ public final class Scrub implements Duty {
      * Why the store must not be sent to another member now; null if a recent pass has found it sound. Sending a damaged
      * record would end this member. Starts an urgent pass if there is no recent one, also without an interval.
      */
-    public @Nullable String againstCopy() {
+    public @Nullable String copyRefusal() {
         if (damage != null) {
             return "the files of the peer are damaged too";
         }

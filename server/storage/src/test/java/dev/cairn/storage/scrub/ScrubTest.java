@@ -77,31 +77,31 @@ class ScrubTest {
         run(scrub, Duration.ofMinutes(11));
         assertThat(metrics.damaged.value()).isOne();
         assertThat(scrub.damage()).contains("is damaged at offset 0");
-        assertThat(scrub.againstCopy()).contains("damaged");
+        assertThat(scrub.copyRefusal()).contains("damaged");
     }
 
     @Test
     void shouldVerifyTheFilesAtOnceForEachCopyAlsoWithoutAnInterval() throws Exception {
         Files.delete(member.resolve("lmdb/data.mdb"));
         Scrub scrub = start(Duration.ZERO);
-        assertThat(scrub.againstCopy()).contains("verifying");
+        assertThat(scrub.copyRefusal()).contains("verifying");
         scrub.doWork(now);
         run(scrub, Duration.ofSeconds(1));
-        assertThat(scrub.againstCopy()).isNull();
+        assertThat(scrub.copyRefusal()).isNull();
 
         Files.writeString(member.resolve("wal/0000000000000000-0000000000000000.wal"), "not a log segment");
         run(scrub, Duration.ofMinutes(1));
-        assertThat(scrub.againstCopy()).contains("verifying");
+        assertThat(scrub.copyRefusal()).contains("verifying");
         scrub.doWork(now);
-        assertThat(scrub.againstCopy()).contains("damaged");
+        assertThat(scrub.copyRefusal()).contains("damaged");
     }
 
     @Test
     void shouldCheckThePagesForACopyBeforeLmdbReadsThem() throws Exception {
         Scrub scrub = start(DAY);
-        assertThat(scrub.againstCopy()).contains("verifying");
+        assertThat(scrub.copyRefusal()).contains("verifying");
         scrub.doWork(now);
-        assertThat(scrub.againstCopy()).contains("damaged");
+        assertThat(scrub.copyRefusal()).contains("damaged");
 
         run(scrub, Duration.ofHours(25));
         assertThat(scrub.damage()).contains("page 0 is no meta page");
@@ -116,10 +116,10 @@ class ScrubTest {
             CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> write(live));
             do {
                 now += DAY.toNanos();
-                assertThat(scrub.againstCopy()).contains("verifying");
+                assertThat(scrub.copyRefusal()).contains("verifying");
                 scrub.doWork(now);
                 run(scrub, Duration.ofSeconds(1));
-                assertThat(scrub.againstCopy()).isNull();
+                assertThat(scrub.copyRefusal()).isNull();
             } while (!writer.isDone());
             writer.get();
         }

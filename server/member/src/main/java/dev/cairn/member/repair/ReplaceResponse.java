@@ -5,18 +5,18 @@ import dev.cairn.member.membership.MemberIdentity;
 import java.util.List;
 
 /**
- * A peer's answer to a {@link ReplaceRequest}. Immutable.
+ * A peer's response to a {@link ReplaceRequest}. Immutable.
  *
  * @param reason for WAIT and REMOVED: a text for the operator
  * @param identity for IDENTIFIED and JOIN: the IDs of the member that has asked
  * @param members for IDENTIFIED and JOIN: that member and all others. For READY: the other connected voters
  * @param directoryIds what the peer knows of data directories; may be empty
  */
-public record ReplaceAnswer(
+public record ReplaceResponse(
         Kind kind, String reason, MemberIdentity identity, List<Member> members, String directoryIds) {
-    public static final ReplaceAnswer UNKNOWN = of(Kind.UNKNOWN, "");
+    public static final ReplaceResponse UNKNOWN = of(Kind.UNKNOWN, "");
 
-    /** Of the answers in one round, the first kind counts. */
+    /** Of the responses in one round, the first kind counts. */
     public enum Kind {
         /** The cluster knows the member by this ID. It must record the ID and ask again with it. */
         IDENTIFIED,
@@ -32,11 +32,11 @@ public record ReplaceAnswer(
         UNKNOWN
     }
 
-    public ReplaceAnswer {
+    public ReplaceResponse {
         members = List.copyOf(members);
     }
 
-    static ReplaceAnswer of(Kind kind, String reason) {
-        return new ReplaceAnswer(kind, reason, RepairRecord.NONE.identity(), List.of(), "");
+    static ReplaceResponse of(Kind kind, String reason) {
+        return new ReplaceResponse(kind, reason, RepairRecord.NONE.identity(), List.of(), "");
     }
 }
