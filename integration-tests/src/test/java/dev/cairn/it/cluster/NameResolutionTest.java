@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class NameResolutionTest {
     private static final Pattern ERROR =
-            Pattern.compile("\"msg\":\"discovery failed\".*?\"error\":\"((?:[^\"\\\\]|\\\\.)*)\"");
+            Pattern.compile("\"level\":\"fatal\".*?\"msg\":\"([^\"]*)\".*?\"error\":\"((?:[^\"\\\\]|\\\\.)*)\"");
 
     @TempDir
     Path directory;
@@ -74,7 +74,7 @@ class NameResolutionTest {
                 for (String domain : List.of("empty.test", "strangers.test", "lost.test")) {
                     group.member(member).withFlags("--name=m", "--initial-cluster=", "--discovery-srv=" + domain);
                     assertThat(group.member(member).tryStart(Group.LIMIT)).contains("exit code 1");
-                    told.add(error(group.member(member).logTail()));
+                    told.add(error(group.member(member).logTail(), "discovery failed"));
                 }
                 errors.add(told);
             }
@@ -143,7 +143,8 @@ class NameResolutionTest {
                                 "--initial-cluster-state=existing",
                                 "--initial-cluster=m0=" + group.member(0).peerUrl() + ",x=http://127.0.0.1:1");
                 assertThat(group.member(stranger).tryStart(Group.LIMIT)).contains("exit code 1");
-                String error = error(group.member(stranger).logTail());
+                String message = server.equals(Group.real()) ? "discovery failed" : "failed to start";
+                String error = error(group.member(stranger).logTail(), message);
                 // etcd prints the members in random order.
                 assertThat(error)
                         .startsWith("error validating peerURLs {ClusterID:")
@@ -202,9 +203,10 @@ class NameResolutionTest {
     }
 
     /** The reason why a member has stopped, without the address of the DNS server, which only Go's resolver prints. */
-    private static String error(String log) {
+    private static String error(String log, String message) {
         Matcher found = ERROR.matcher(log);
         assertThat(found.find()).as(log).isTrue();
-        return found.group(1).replaceAll(" on [0-9.]+:[0-9]+", "").replaceAll("\\.: no such host", ": no such host");
+        assertThat(found.group(1)).isEqualTo(message);
+        return found.group(2).replaceAll(" on [0-9.]+:[0-9]+", "").replaceAll("\\.: no such host", ": no such host");
     }
 }

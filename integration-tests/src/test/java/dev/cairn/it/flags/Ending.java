@@ -26,6 +26,15 @@ record Ending(int exit, List<String> causes) {
             Pattern.compile("\"level\":\"(warn|fatal)\".*\"msg\":\"((?:[^\"\\\\]|\\\\.)*)\"");
     private static final Pattern ERROR = Pattern.compile("\"error\":\"((?:[^\"\\\\]|\\\\.)*)\"");
 
+    /** What Cairn reports in place of this ending of etcd, which blames discovery for every failed start. */
+    Ending withoutDiscovery() {
+        return new Ending(
+                exit,
+                causes.stream()
+                        .map(cause -> cause.replaceFirst("^discovery failed: ", "failed to start: "))
+                        .toList());
+    }
+
     /** Runs a process to completion. */
     static Ending of(Path program, List<String> arguments, Map<String, String> environment, Path directory) {
         List<String> command = new ArrayList<>(List.of(program.toString()));

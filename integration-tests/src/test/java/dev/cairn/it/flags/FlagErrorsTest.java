@@ -154,7 +154,7 @@ class FlagErrorsTest {
         Ending real = Ending.of(Programs.real("etcd"), arguments, environment, directory);
         all.assertThat(Ending.ofReading(arguments, environment))
                 .as("%s %s", arguments, environment)
-                .isEqualTo(real);
+                .isEqualTo(real.withoutDiscovery());
     }
 
     /** Errors that are found after the command line has been parsed: when the server starts or opens the log. */
@@ -170,7 +170,7 @@ class FlagErrorsTest {
         Path here = Files.createDirectory(directory.resolve("here"));
         Ending real = Ending.of(Programs.real("etcd"), all, Map.of(), theirs);
         Ending ours = Ending.of(Programs.ours(), all, Map.of("CAIRN_PROFILE", "small"), here);
-        assertThat(ours).isEqualTo(real);
+        assertThat(ours).isEqualTo(real.withoutDiscovery());
     }
 
     static Stream<List<String>> laterMistakes() {

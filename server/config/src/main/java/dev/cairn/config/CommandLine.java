@@ -108,7 +108,7 @@ public final class CommandLine {
         try {
             Validation.checkAtStart(given);
         } catch (ConfigException e) {
-            notices.add(Notice.fatal("discovery failed", "error", e.getMessage()));
+            notices.add(Notice.fatal("failed to start", "error", e.getMessage()));
             return new Outcome.Exit(1, "", "", notices);
         }
         Validation.addDefaultNotices(given, source, notices);

@@ -165,7 +165,7 @@ class CommandLineTest {
         Outcome.Exit exit = exit(Map.of(), arguments.split(" "));
         assertThat(exit.status()).isEqualTo(1);
         assertThat(last(exit).severity()).isEqualTo(Notice.Severity.FATAL);
-        assertThat(last(exit).message()).isEqualTo("discovery failed");
+        assertThat(last(exit).message()).isEqualTo("failed to start");
         assertThat(field(last(exit), "error")).isEqualTo(message);
     }
 

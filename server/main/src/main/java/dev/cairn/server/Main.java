@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import dev.cairn.cluster.discovery.DiscoveryAdvice;
+import dev.cairn.cluster.discovery.SrvDiscovery;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.DiscoveryUrl;
 import dev.cairn.config.Notice;
@@ -160,9 +161,10 @@ public final class Main {
             System.exit(EXIT_FAILURE);
         } catch (IOException | StartException | RuntimeException | Error e) {
             // Any failure during the start ends the process, so that no partly started server keeps running.
+            boolean bySrv = e.getCause() instanceof SrvDiscovery.NobodyFound;
             log.atError()
                     .addMarker(Logs.FATAL)
-                    .setMessage("discovery failed")
+                    .setMessage(bySrv ? "discovery failed" : "failed to start")
                     .addKeyValue(
                             "error",
                             e instanceof RuntimeException || e instanceof Error ? e.toString() : FileFailures.text(e))

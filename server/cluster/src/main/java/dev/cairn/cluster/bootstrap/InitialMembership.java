@@ -183,7 +183,7 @@ final class InitialMembership {
         }
     }
 
-    private Map<String, List<EtcdUrl>> bySrv() throws StartException, SrvDiscovery.NobodyFound {
+    private Map<String, List<EtcdUrl>> bySrv() throws SrvDiscovery.NobodyFound {
         String domain = config.discoverySrv();
         List<String> nodes = new SrvDiscovery(
                         services.names(),
@@ -205,8 +205,8 @@ final class InitialMembership {
             named = Map.of();
         }
         if (!nodes.isEmpty() && !named.containsKey(config.name())) {
-            throw new StartException("error setting up initial cluster: cannot find local etcd member \""
-                    + config.name() + "\" in SRV records");
+            throw new SrvDiscovery.NobodyFound(
+                    "cannot find local etcd member \"" + config.name() + "\" in SRV records");
         }
         return named;
     }

@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 public final class SrvDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(SrvDiscovery.class);
 
-    /** No founding member was found. */
+    /** The records name no founding member, or not this one. */
     public static final class NobodyFound extends Exception {
-        NobodyFound(String message) {
+        public NobodyFound(String message) {
             super(message);
         }
     }
