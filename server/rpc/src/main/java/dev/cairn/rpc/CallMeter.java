@@ -202,7 +202,7 @@ public final class CallMeter implements ServerInterceptor {
                 call.client.wasSlow();
             }
         }
-        if (slow || LOG.isDebugEnabled()) {
+        if ((slow && LOG.isWarnEnabled()) || LOG.isDebugEnabled()) {
             Stats stats = Stats.of(request, call.response);
             Object remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
             (slow && !LOG.isDebugEnabled() ? LOG.atWarn() : LOG.atDebug())
@@ -230,8 +230,8 @@ public final class CallMeter implements ServerInterceptor {
                 .addKeyValue("took", GoDuration.format(Duration.ofNanos(nanos)))
                 .addKeyValue("expected-duration", GoDuration.format(expectedRead))
                 .addKeyValue("prefix", prefix)
-                .addKeyValue("request", RequestText.of(request))
-                .addKeyValue("response", readResponse(response));
+                .addKeyValue("request", () -> RequestText.of(request))
+                .addKeyValue("response", () -> readResponse(response));
         (status.isOk() ? line : line.addKeyValue("error", String.valueOf(status.getDescription()))).log();
     }
 

@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -20,22 +22,29 @@ import org.jspecify.annotations.Nullable;
 final class LeaderRequests {
     private static final long RETRY_MILLIS = 50;
 
-    /** The check is short, so it runs on the JDK's timer thread and cannot be rejected. */
-    private static final Executor SOON =
-            CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run);
-
     private final Cluster cluster;
     private final MemberStatus status;
     private final PeerClient client;
-    private final Executor later;
+    private final ScheduledExecutorService timer;
+    private final Executor executor;
     private final Duration timeout;
 
-    /** @param executor runs the next attempt */
-    LeaderRequests(Cluster cluster, MemberStatus status, PeerClient client, Executor executor, Duration timeout) {
+    /**
+     * @param timer not the JDK's, whose one thread an embedding application may block
+     * @param executor runs the next attempt
+     */
+    LeaderRequests(
+            Cluster cluster,
+            MemberStatus status,
+            PeerClient client,
+            ScheduledExecutorService timer,
+            Executor executor,
+            Duration timeout) {
         this.cluster = cluster;
         this.status = status;
         this.client = client;
-        this.later = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, executor);
+        this.timer = timer;
+        this.executor = executor;
         this.timeout = timeout;
     }
 
@@ -74,7 +83,7 @@ final class LeaderRequests {
         }
 
         void retry() {
-            later.execute(this::send);
+            later(() -> executor.execute(this::send));
         }
 
         private void post(@Nullable Member leader, int at) {
@@ -94,12 +103,20 @@ final class LeaderRequests {
         }
     }
 
+    private void later(Runnable task) {
+        try {
+            timer.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            // The event loops have ended, and with them the connection of the client.
+        }
+    }
+
     private void cancelWhenReplaced(long leader, CompletableFuture<?> reply) {
         long current = status.leader();
         if (current != 0 && current != leader) {
             reply.cancel(false);
         } else if (!reply.isDone()) {
-            SOON.execute(() -> cancelWhenReplaced(leader, reply));
+            later(() -> cancelWhenReplaced(leader, reply));
         }
     }
 }

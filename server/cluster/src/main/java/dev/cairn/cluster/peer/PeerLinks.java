@@ -116,7 +116,12 @@ public final class PeerLinks implements AutoCloseable {
 
     private LeaderRequests leaderRequests(Replication replication) {
         return new LeaderRequests(
-                replication.cluster(), replication.status(), client, requestThreads, replication.requestTimeout());
+                replication.cluster(),
+                replication.status(),
+                client,
+                network.loops(),
+                requestThreads,
+                replication.requestTimeout());
     }
 
     /** Creates the connections of this member, once its identity is known. Does not connect yet. */

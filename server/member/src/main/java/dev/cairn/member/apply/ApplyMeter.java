@@ -59,7 +59,7 @@ public final class ApplyMeter {
                     .addKeyValue("took", GoDuration.format(Duration.ofNanos(took)))
                     .addKeyValue("expected-duration", GoDuration.format(expected))
                     .addKeyValue("prefix", "")
-                    .addKeyValue("request", RequestText.of(request))
+                    .addKeyValue("request", () -> RequestText.of(request))
                     .addKeyValue("response", size(response));
             (error == null ? line : line.addKeyValue("error", error.message())).log();
         }
@@ -67,7 +67,7 @@ public final class ApplyMeter {
             LOG.atWarn()
                     .setMessage("failed to apply request")
                     .addKeyValue("took", GoDuration.format(Duration.ofNanos(took)))
-                    .addKeyValue("request", RequestText.of(request))
+                    .addKeyValue("request", () -> RequestText.of(request))
                     .addKeyValue("response", size(response))
                     .addKeyValue("error", error.message())
                     .log();

@@ -6,7 +6,9 @@ import dev.cairn.proto.EtcdError;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -77,8 +79,14 @@ public final class LeadershipTransfer {
                 .log();
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         raft.transferLeadership(next.id(), Completion.of(leader -> done.complete(true), error -> done.complete(false)));
-        boolean moved = done.completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
-                .join();
+        boolean moved = false;
+        try {
+            moved = done.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            // Logged as a failure below.
+        }
         (moved ? LOG.atInfo() : LOG.atWarn())
                 .setMessage(moved ? "leadership transfer finished" : "leadership transfer failed")
                 .addKeyValue("local-member-id", MemberIdentity.hex(self))
