@@ -6,7 +6,7 @@
  * starts with).
  *
  * <p>Thread rule: one thread builds the parts before any loop runs. Nothing here starts a thread or opens a socket, so
- * the simulation runs the same code as a server.
+ * the simulation runs the same code as a server. It knows neither administration nor backups.
  */
 @NullMarked
 package dev.cairn.member;
