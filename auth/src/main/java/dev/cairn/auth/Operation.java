@@ -1,6 +1,6 @@
 package dev.cairn.auth;
 
-import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -156,7 +156,7 @@ public enum Operation {
     }
 
     /** The operation of a log entry; null if it is unknown. The most common ones are tested first. */
-    public static @Nullable Operation of(InternalRaftRequest request) {
+    public static @Nullable Operation of(InternalRaftRequestOrBuilder request) {
         if (request.hasPut()) {
             return PUT;
         }
@@ -199,7 +199,7 @@ public enum Operation {
         return ofAuth(request);
     }
 
-    private static @Nullable Operation ofAuth(InternalRaftRequest request) {
+    private static @Nullable Operation ofAuth(InternalRaftRequestOrBuilder request) {
         if (request.hasAuthenticate()) {
             return AUTHENTICATE;
         }

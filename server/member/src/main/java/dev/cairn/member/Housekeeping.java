@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Periodic tasks of the leader: the cluster's version, automatic compaction and corruption checks; and of each member:
- * clearing its NOSPACE alarm. Created and closed by the thread that starts the server; the duties run on the housekeeping thread.
+ * clearing its NOSPACE alarm. Created and closed by the thread that starts the server; the duties run on the
+ * housekeeping thread.
  */
 public final class Housekeeping implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);

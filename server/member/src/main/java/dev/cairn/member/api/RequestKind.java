@@ -1,5 +1,6 @@
 package dev.cairn.member.api;
 
+import dev.cairn.auth.Operation;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
 
 /** The names that etcd's metrics use for the requests that go through the log. Stateless. */
@@ -8,68 +9,41 @@ public final class RequestKind {
 
     /** Tests for the most frequent kinds first. */
     public static String of(InternalRaftRequestOrBuilder request) {
-        if (request.hasPut()) {
-            return "Put";
-        } else if (request.hasTxn()) {
-            return "Txn";
-        } else if (request.hasDeleteRange()) {
-            return "DeleteRange";
-        } else if (request.hasRange()) {
-            return "Range";
-        } else if (request.hasCompaction()) {
-            return "Compaction";
-        } else if (request.hasLeaseGrant()) {
-            return "LeaseGrant";
-        } else if (request.hasLeaseRevoke()) {
-            return "LeaseRevoke";
-        } else if (request.hasLeaseCheckpoint()) {
-            return "LeaseCheckpoint";
-        } else if (request.hasAlarm()) {
-            return "Alarm";
-        } else if (request.hasAuthenticate()) {
-            return "Authenticate";
+        Operation operation = Operation.of(request);
+        if (operation == null) {
+            return "Unknown";
         }
-        return ofAdministration(request);
-    }
-
-    private static String ofAdministration(InternalRaftRequestOrBuilder request) {
-        if (request.hasAuthEnable()) {
-            return "AuthEnable";
-        } else if (request.hasAuthDisable()) {
-            return "AuthDisable";
-        } else if (request.hasAuthStatus()) {
-            return "AuthStatus";
-        } else if (request.hasAuthUserAdd()) {
-            return "AuthUserAdd";
-        } else if (request.hasAuthUserDelete()) {
-            return "AuthUserDelete";
-        } else if (request.hasAuthUserChangePassword()) {
-            return "AuthUserChangePassword";
-        } else if (request.hasAuthUserGrantRole()) {
-            return "AuthUserGrantRole";
-        } else if (request.hasAuthUserGet()) {
-            return "AuthUserGet";
-        } else if (request.hasAuthUserRevokeRole()) {
-            return "AuthUserRevokeRole";
-        } else if (request.hasAuthRoleAdd()) {
-            return "AuthRoleAdd";
-        } else if (request.hasAuthRoleGrantPermission()) {
-            return "AuthRoleGrantPermission";
-        } else if (request.hasAuthRoleGet()) {
-            return "AuthRoleGet";
-        } else if (request.hasAuthRoleRevokePermission()) {
-            return "AuthRoleRevokePermission";
-        } else if (request.hasAuthRoleDelete()) {
-            return "AuthRoleDelete";
-        } else if (request.hasAuthUserList()) {
-            return "AuthUserList";
-        } else if (request.hasAuthRoleList()) {
-            return "AuthRoleList";
-        } else if (request.hasClusterVersionSet()) {
-            return "ClusterVersionSet";
-        } else if (request.hasClusterMemberAttrSet()) {
-            return "ClusterMemberAttrSet";
-        }
-        return request.hasDowngradeInfoSet() ? "DowngradeInfoSet" : "Unknown";
+        return switch (operation) {
+            case PUT -> "Put";
+            case TXN -> "Txn";
+            case DELETE_RANGE -> "DeleteRange";
+            case RANGE -> "Range";
+            case COMPACT -> "Compaction";
+            case LEASE_GRANT -> "LeaseGrant";
+            case LEASE_REVOKE -> "LeaseRevoke";
+            case LEASE_CHECKPOINT -> "LeaseCheckpoint";
+            case ALARM -> "Alarm";
+            case AUTHENTICATE -> "Authenticate";
+            case AUTH_ENABLE -> "AuthEnable";
+            case AUTH_DISABLE -> "AuthDisable";
+            case AUTH_STATUS -> "AuthStatus";
+            case USER_ADD -> "AuthUserAdd";
+            case USER_DELETE -> "AuthUserDelete";
+            case USER_CHANGE_PASSWORD -> "AuthUserChangePassword";
+            case USER_GRANT_ROLE -> "AuthUserGrantRole";
+            case USER_GET -> "AuthUserGet";
+            case USER_REVOKE_ROLE -> "AuthUserRevokeRole";
+            case ROLE_ADD -> "AuthRoleAdd";
+            case ROLE_GRANT_PERMISSION -> "AuthRoleGrantPermission";
+            case ROLE_GET -> "AuthRoleGet";
+            case ROLE_REVOKE_PERMISSION -> "AuthRoleRevokePermission";
+            case ROLE_DELETE -> "AuthRoleDelete";
+            case USER_LIST -> "AuthUserList";
+            case ROLE_LIST -> "AuthRoleList";
+            case CLUSTER_VERSION_SET -> "ClusterVersionSet";
+            case CLUSTER_MEMBER_ATTRIBUTES_SET -> "ClusterMemberAttrSet";
+            case DOWNGRADE_INFO_SET -> "DowngradeInfoSet";
+            default -> "Unknown";
+        };
     }
 }

@@ -144,7 +144,7 @@ public final class MemberCheck {
         long termOfWanted;
 
         Reading(SnapshotMetadata start, long wanted) {
-            tail = new LogTail(start, new AppliedState(Long.MAX_VALUE, 0, ByteString.EMPTY), 0);
+            tail = new LogTail(start, new AppliedState(Long.MAX_VALUE, 0, ByteString.EMPTY));
             this.wanted = wanted;
         }
 
