@@ -602,6 +602,26 @@
       </build>
     </profile>
     <profile>
+      <!-- For deploy/release. With maven.test.skip, the jars of test classes that modules depend on would be missing. -->
+      <id>release</id>
+      <properties>
+        <skipTests>true</skipTests>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <skip>true</skip>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
       <id>jdk24</id>
       <activation>
         <jdk>[24,)</jdk>

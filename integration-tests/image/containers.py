@@ -13,7 +13,7 @@ from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 DEPLOY = REPOSITORY / "deploy"
-IMAGE = re.search(r"docker build .* -t (\S+)", (REPOSITORY / "README.md").read_text())[1]
+IMAGE = re.search(r"docker build .* -t (\S+)", (DEPLOY / "container/README.md").read_text())[1]
 ADDRESSES = ["127.0.0.11", "127.0.0.12", "127.0.0.13"]
 LIMIT_SECONDS = 120
 ETCDCTL = ("etcdctl", "--dial-timeout=30s", "--command-timeout=30s")

@@ -40,6 +40,7 @@
       <outputDirectory>deploy</outputDirectory>
       <excludes>
         <exclude>check</exclude>
+        <exclude>release</exclude>
         <exclude>pom.xml</exclude>
         <exclude>src/**</exclude>
         <exclude>target/**</exclude>

@@ -1,0 +1,82 @@
+"""Goal: a release is reproducible and complete, and serves without the checkout.
+
+Method: the files and the image of two runs of deploy/release, which "run --release" has made.
+"""
+
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+from xml.etree import ElementTree
+from zipfile import ZipFile
+
+from containers import ETCDCTL, IMAGE, ContainerTest, output, page, wait_for
+
+VERSION = IMAGE.split("-cairn.")[1]
+FIRST, SECOND = (Path(os.environ["CAIRN_RELEASES"], run) for run in ("first", "second"))
+
+
+def artifact(name, suffix):
+    return FIRST / f"maven/dev/cairn/{name}/{VERSION}/{name}-{VERSION}{suffix}"
+
+
+class ReleaseTest(ContainerTest):
+    maxDiff = None
+
+    def unpack(self):
+        output("tar", "-xzf", FIRST / f"cairn-{VERSION}.tar.gz", "-C", self.directory)
+        return self.directory / f"cairn-{VERSION}"
+
+    def test_two_runs_give_the_same_files(self):
+        self.assertEqual((FIRST / "SHA256SUMS").read_text(), (SECOND / "SHA256SUMS").read_text())
+
+    def test_has_the_checksum_of_each_file(self):
+        files = [path for path in FIRST.rglob("*") if path.is_file() and path.name != "SHA256SUMS"]
+        checked = output("sha256sum", "--check", "SHA256SUMS", cwd=FIRST).splitlines()
+        self.assertCountEqual(checked, [f"{file.relative_to(FIRST)}: OK" for file in files])
+
+    def test_serves_from_the_archive(self):
+        etcd = self.unpack() / "bin/etcd"
+        self.assertIn(f"(Cairn {VERSION})", output(etcd, "--version"))
+        environment = {**os.environ, "CAIRN_CACHE": "off"}
+        server = self.enterContext(subprocess.Popen([etcd, "--log-level=error"], cwd=self.directory, env=environment))
+        self.addCleanup(server.kill)
+        wait_for("the member", lambda: page("http://127.0.0.1:2379/health"))
+        etcdctl = ("podman", "run", "--rm", "--no-healthcheck", IMAGE, *ETCDCTL)
+        output(*etcdctl, "put", "greeting", "hello")
+        self.assertIn("greeting\nhello", output(*etcdctl, "get", "greeting"))
+        self.assertIsNotNone(page("http://127.0.0.1:2379/console/"))
+
+    def test_serves_from_the_image(self):
+        server = self.start(IMAGE).await_page()
+        self.assertIn(f"(Cairn {VERSION})", server.execute("etcd", "--version"))
+        self.assertEqual(server.etcdctl("put", "greeting", "hello"), "OK")
+
+    def test_lists_the_libraries_of_the_archive_in_the_sbom(self):
+        sbom = json.loads((FIRST / f"cairn-{VERSION}.cdx.json").read_text())
+        self.assertEqual((sbom["bomFormat"], sbom["metadata"]["component"]["version"]), ("CycloneDX", VERSION))
+        listed = {component["name"] for component in sbom["components"]}
+        home = self.unpack()
+        with ZipFile(home / "lib/cairn.jar") as jar:
+            shipped = set(re.findall(r"META-INF/maven/dev\.cairn/([\w-]+)/pom\.xml", " ".join(jar.namelist())))
+        self.assertIn("cairn-server", shipped)
+        shipped.update(os.listdir(home / "legal"))
+        self.assertEqual(shipped - listed, set())
+        self.assertNotIn("junit-jupiter", listed)
+
+    def test_has_sources_and_javadoc_of_each_library(self):
+        for module, name in ("embedded", "EtcdNode"), ("junit5", "EtcdTest"), ("micrometer", "EtcdMetrics"):
+            for suffix, extension in (".jar", "class"), ("-sources.jar", "java"), ("-javadoc.jar", "html"):
+                with ZipFile(artifact(f"cairn-{module}", suffix)) as jar:
+                    self.assertIn(f"dev/cairn/{module}/{name}.{extension}", jar.namelist())
+
+    def test_has_all_artifacts_that_the_libraries_need(self):
+        needed = {
+            reference.findtext("{*}artifactId")
+            for pom in map(ElementTree.parse, FIRST.rglob("*.pom"))
+            for reference in pom.findall("{*}parent") + pom.findall("{*}dependencies/{*}dependency")
+            if reference.findtext("{*}groupId") == "dev.cairn" and reference.findtext("{*}scope") != "test"
+        }
+        self.assertIn("cairn-embedded", needed)
+        self.assertEqual([name for name in needed if not artifact(name, ".pom").exists()], [])
