@@ -540,7 +540,7 @@
         </property>
       </activation>
       <properties>
-        <groups>!long</groups>
+        <groups>!slow &amp; !long</groups>
       </properties>
     </profile>
     <profile>

@@ -14,10 +14,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Elections that go on by themselves, and the contact with the quorum. */
+@Tag("slow")
 @Timeout(60)
 class CandidacyTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();

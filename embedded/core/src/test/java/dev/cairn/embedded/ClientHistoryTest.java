@@ -39,6 +39,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Timeout;
  * Goal: the client in the process is linearizable, and its watches and locks keep their guarantees, under faults.
  * Method: threads use the clients of all members while members and calls fail; the checkers then read the history.
  */
+@Tag("slow")
 @Timeout(300)
 class ClientHistoryTest {
     private static final int ROUNDS = Integer.getInteger("cairn.client.rounds", 3);

@@ -21,10 +21,12 @@ import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Users and tokens where more than one member is involved. */
+@Tag("slow")
 @Timeout(120)
 class ClusterAuthTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -22,10 +22,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Locks, leases and watches that arrive after their caller's own time limit. */
+@Tag("slow")
 @Timeout(60)
 class LateResultsTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();

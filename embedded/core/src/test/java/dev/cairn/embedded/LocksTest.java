@@ -35,10 +35,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Leases, locks and elections of the client in the process. */
+@Tag("slow")
 @Timeout(60)
 class LocksTest {
     private static final Duration SHORTEST_TTL = Duration.ofSeconds(2);

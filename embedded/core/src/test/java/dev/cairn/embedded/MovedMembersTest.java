@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: embedded members find each other at their current addresses, and leave the application's cache of names alone.
  * Method: a JVM that has a hosts file of its own and caches for ever.
  */
+@Tag("slow")
 class MovedMembersTest {
     @Test
     void shouldBypassTheCacheOfTheApplication(@TempDir Path directory) throws Exception {

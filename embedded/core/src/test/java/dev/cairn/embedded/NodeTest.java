@@ -39,11 +39,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members of applications, on disk and on loopback ports. */
+@Tag("slow")
 @Timeout(120)
 class NodeTest {
     private static final String MARKED = "a value that is easy to find";

@@ -49,6 +49,7 @@ class SchedulesTest {
 
     @ParameterizedTest
     @MethodSource("scenarios")
+    @Tag("slow")
     void shouldDoAllWorkInEverySchedule(Scenario scenario, @TempDir Path directory) throws Exception {
         FrayJdk.Ending ending = SECONDS == 0 || Seed.isGiven()
                 ? jdk.explore(scenario, Seed.choose(), Seed.isGiven() ? 1 : SCHEDULES, SEARCH_SECONDS_MAX, directory)

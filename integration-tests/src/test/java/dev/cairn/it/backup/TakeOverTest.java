@@ -189,6 +189,8 @@ class TakeOverTest {
 
     /** If it is repeatedly killed during the export, it starts the export again each time. */
     @Test
+    @Tag("long")
+    @Tag("crashes")
     void shouldRecoverFromKillsDuringTheExport() throws Exception {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("server"), FLAGS)) {
             fill(server, 60);

@@ -313,6 +313,8 @@ class DiagnosisTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("faults")
     void shouldNameFullDisksCertificatesAndAlarmsBesideEtcd() throws Exception {
         Path audit = Files.createDirectory(directory.resolve("audit"));
         String mount = "mount -t tmpfs -o mode=700,size=";

@@ -84,6 +84,8 @@ class DiscoveryTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("comparisons")
     void shouldRefuseWhatEtcdRefuses() {
         try (ServerProcess service =
                         ServerProcess.start(Group.real(), directory.resolve("service"), QuickElection.and());

@@ -105,6 +105,8 @@ class LostDirectoryTest {
 
     /** As with kubeadm, the flags of the first member name only that member, and the others join. */
     @Test
+    @Tag("long")
+    @Tag("faults")
     void shouldRefuseTheEmptiedFounderOfAClusterThatHasGrown() {
         try (Group group = Group.found(directory, Group.ours())) {
             int second = group.prepare(Group.ours());

@@ -60,6 +60,8 @@ class NameResolutionTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("comparisons")
     void shouldRefuseRecordsAsEtcdDoes() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
                 Group group = Group.found(directory)) {
@@ -129,6 +131,8 @@ class NameResolutionTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("comparisons")
     void shouldReportMismatchedUrlsAsEtcdDoes() throws IOException {
         try (Group group = Group.found(directory, Group.real())) {
             assertThat(group.ctl(0, "member", "add", "m1", "--peer-urls=http://127.0.0.1:2")

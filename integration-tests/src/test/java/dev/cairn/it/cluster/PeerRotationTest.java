@@ -38,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
  * restarted members connect with them.
  */
 @Tag("cluster")
+@Tag("long")
+@Tag("faults")
 @Timeout(600)
 class PeerRotationTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

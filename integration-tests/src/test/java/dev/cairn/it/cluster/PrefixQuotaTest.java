@@ -192,6 +192,8 @@ class PrefixQuotaTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("mixes")
     void shouldSuspendTheQuotasOfABackupUntilTheLastEtcdHasMoved() {
         Path backup = directory.resolve("backup.db");
         try (Group group = Group.found(directory.resolve("first"), Group.ours())) {

@@ -81,6 +81,8 @@ class RepairTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("mixes")
     void shouldRepairBesideAnEtcdLeaderWithUsersCertificatesAndAnAlarm() throws IOException {
         try (Group group = Group.found(directory, PeerTls.FILES, List.of(), real(), ours(), ours())) {
             Repairs.fill(group);

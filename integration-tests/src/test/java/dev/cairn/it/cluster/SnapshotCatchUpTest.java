@@ -115,6 +115,8 @@ class SnapshotCatchUpTest {
 
     /** Our member is killed at random times between the arrival of the snapshot and the end of its installation. */
     @Test
+    @Tag("long")
+    @Tag("crashes")
     void shouldRecoverFromKillsWhileItCatchesUp() throws Exception {
         long seed = Seed.choose();
         Random random = new Random(seed);

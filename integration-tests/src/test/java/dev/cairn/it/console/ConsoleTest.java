@@ -18,11 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every part of the console in Chromium, on a million keys: once plain, once with TLS, users and an audit file. */
+/**
+ * Every part of the console in Chromium, on a million keys, with TLS, users and an audit file. {@code
+ * -Dcairn.console.plain} adds a run without those three.
+ */
 @ParameterizedClass
-@ValueSource(booleans = {false, true})
+@MethodSource("securityModes")
 @Timeout(180)
 class ConsoleTest {
     @TempDir
@@ -37,6 +40,10 @@ class ConsoleTest {
 
     ConsoleTest(boolean secured) {
         this.secured = secured;
+    }
+
+    static List<Boolean> securityModes() {
+        return Boolean.getBoolean("cairn.console.plain") ? List.of(false, true) : List.of(true);
     }
 
     @BeforeAll

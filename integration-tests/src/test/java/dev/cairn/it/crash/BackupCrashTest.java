@@ -196,6 +196,8 @@ class BackupCrashTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("crashes")
     void shouldGoOnWhereTheLeaderBeforeHasStopped() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         TreeMap<Long, Map<String, KeyValue>> seen = new TreeMap<>();

@@ -215,6 +215,8 @@ class GroupFailPointsTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("faults")
     void shouldHearNothingWhileItDropsWhatComes() {
         try (Group group = found()) {
             group.makeLeader(0);

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: after {@code etcdutl recover}, a kube-apiserver that kept running forgets the objects that were lost. Method:
  * a copy of the only member's directory survives. It lacks the last writes, which the watch cache holds.
  */
+@Tag("long")
+@Tag("faults")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class LostQuorumTest {
     private static final String ALL = "/api/v1/namespaces/team/configmaps";

@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,8 @@ class DashboardTest {
     private static final String SLOW_QUERY = "[15m:1m]";
 
     @Test
+    @Tag("long")
+    @Tag("comparisons")
     void shouldAnswerEveryQueryThatEtcdAnswers(@TempDir Path directory) throws IOException {
         // Goal: dashboards and alerts made for etcd give the same results for our server. Method: every query, and
         // every part of an alert's condition, is evaluated for both clusters in one Prometheus; finally both clusters

@@ -49,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -228,6 +229,8 @@ class TracingTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("scale")
     void shouldNotSlowDownWithoutACollector(@TempDir Path directory) {
         // Goal: an unavailable collector slows down no calls. Method: far more spans than the queue can hold, and each
         // call must finish in its usual time.

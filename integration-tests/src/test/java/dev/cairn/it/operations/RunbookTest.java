@@ -34,6 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
  * troubles one after the other, and every block of commands on the page is run. Slow and full disks are not provoked.
  */
 @Tag("cluster")
+@Tag("long")
+@Tag("faults")
 @Timeout(900)
 class RunbookTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -64,6 +64,8 @@ class ClientTlsDuelTest {
 
     /** Both servers read the files again when they change. The subject shows which certificate is in use. */
     @Test
+    @Tag("long")
+    @Tag("comparisons")
     void shouldReadKeysOfEveryForm() throws Exception {
         try (TlsDuel duel = TlsDuel.secure(directory, pair())) {
             for (String form : List.of("RSA-PKCS8", "RSA-PKCS1", "EC-PKCS8", "EC-SEC1", "Ed25519-PKCS8")) {
@@ -293,6 +295,8 @@ class ClientTlsDuelTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("comparisons")
     void shouldReportInvalidSettingsAndExitAsEtcdDoes() throws Exception {
         Authority.write(
                 authority.issue("RSA", Authority.Use.SERVER, "other", "localhost"), file("rsa.crt"), file("rsa.key"));

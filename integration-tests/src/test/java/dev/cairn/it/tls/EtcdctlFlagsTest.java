@@ -28,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
  * addresses and times have been masked. The tool's own list of flags is used to verify that the table is complete.
  */
 @Tag("client")
+@Tag("long")
+@Tag("comparisons")
 @Timeout(600)
 class EtcdctlFlagsTest {
     private static final Pattern LISTED = Pattern.compile("(?m)^ +(?:-., )?--([a-z-]+)");

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Method: one pair of servers whose certificate is replaced; client and server present the same one.
  */
 @Tag("oracle")
+@Tag("long")
+@Tag("comparisons")
 @Timeout(300)
 class NamesAndKeysDuelTest {
     private static final String SERVED = "[FULL_HANDSHAKE, FULL_HANDSHAKE]";

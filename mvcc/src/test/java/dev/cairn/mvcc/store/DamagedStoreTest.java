@@ -45,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
@@ -219,6 +220,7 @@ class DamagedStoreTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
+    @Tag("slow")
     void shouldRefuseEveryChangedValue(long seed) throws Exception {
         Random random = new Random(seed);
         MemoryBackend.Disk disk = new MemoryBackend.Disk();

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Method: a child process applies a seeded history, flushes and compacts constantly, and is killed. This process opens
  * the store, compares it with the same history applied up to that index, and lets the next child continue from there.
  */
+@Tag("slow")
 @Timeout(300)
 class MvccStoreCrashTest {
     private static final long SEED = 11;

@@ -45,6 +45,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,7 @@ class MvccStoreModelTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    @Tag("slow")
     void shouldEqualModelInMemory(long seed) throws Exception {
         run(new MemoryBackend.Disk(), seed, 1200);
     }
@@ -80,12 +82,14 @@ class MvccStoreModelTest {
 
     @ParameterizedTest
     @ValueSource(longs = {201, 202, 203, 204})
+    @Tag("slow")
     void shouldEqualModelWithManyVersionsPerKey(long seed) throws Exception {
         run(new Run(new MemoryBackend.Disk(), seed, HOT_KEYS, false), seed, 1000);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {301, 302, 303, 304})
+    @Tag("slow")
     void shouldContinueWithAStoreOfFormatOne(long seed) throws Exception {
         run(new Run(new MemoryBackend.Disk(), seed, HOT_KEYS, true), seed, 1000);
     }

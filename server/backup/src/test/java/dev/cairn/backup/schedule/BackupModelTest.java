@@ -36,6 +36,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * reported is lost to retention. Method: a seeded history of twin clusters with one ID and one prefix, which are lost
  * and restored. The model is a store with all history, and the users of each revision.
  */
+@Tag("slow")
 @Timeout(600)
 class BackupModelTest {
     private static final BucketUrl URL = new BucketUrl("bucket", "etcd", null, null, false, null);
