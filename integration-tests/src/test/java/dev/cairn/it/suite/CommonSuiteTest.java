@@ -33,9 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
  * suite is run with a directory that contains our server and the official tools. Skipped tests are listed with their
  * reasons, and each entry of the list must refer to an existing test.
  *
- * <p>Each test of the suite runs in its own process. The tests mostly wait and use fixed ports, so several run at the
- * same time in network namespaces, if the user may create those. {@code -Dcairn.suite.jobs=N} sets how many, and {@code
- * -Dcairn.suite.run=regex} selects top-level tests.
+ * <p>Each test of the suite runs in its own process. One runs at a time, because the suite gives members only a few
+ * seconds to start. With more cores, {@code -Dcairn.suite.jobs=N} runs several in network namespaces, if the user may
+ * create those. {@code -Dcairn.suite.run=regex} selects top-level tests.
  */
 @Tag("suite")
 @Timeout(value = 45, unit = TimeUnit.MINUTES)
@@ -43,7 +43,7 @@ class CommonSuiteTest {
     /** For one test; several times the duration of the longest. */
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
-    private static final int JOBS = Integer.getInteger("cairn.suite.jobs", 2);
+    private static final int JOBS = Integer.getInteger("cairn.suite.jobs", 1);
     private static final List<String> IN_NAMESPACE =
             List.of("unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh");
     private static final Pattern RESULT = Pattern.compile("^ *--- (PASS|FAIL|SKIP): (\\S+) \\([0-9.]+s\\)");
