@@ -40,7 +40,7 @@ func parseOptions(arguments []string) (options, error) {
 	var o options
 	f := flag.NewFlagSet("kubeload", flag.ExitOnError)
 	endpoints := f.String("endpoints", "127.0.0.1:2379", "the members, separated by commas")
-	f.StringVar(&o.tls.TrustedCAFile, "cacert", "", "the certificate of the members' authority")
+	f.StringVar(&o.tls.TrustedCAFile, "cacert", "", "the certificate of the members' CA")
 	f.StringVar(&o.tls.CertFile, "cert", "", "the client certificate")
 	f.StringVar(&o.tls.KeyFile, "key", "", "the key of the client certificate")
 	f.IntVar(&o.servers, "servers", 3, "API servers; each has one client and uses one member")

@@ -7,8 +7,8 @@ import (
 
 // searchResult has rates in updates a second.
 type searchResult struct {
-	// FlatOut is the rate of callers that do not pause.
-	FlatOut float64 `json:"flat_out"`
+	// Saturated is the rate of callers that do not pause.
+	Saturated float64 `json:"saturated"`
 	// Highest is the highest rate that was tried and had a p99 below 100 ms, or 0.
 	Highest int `json:"highest"`
 }
@@ -18,19 +18,19 @@ func search(ctx context.Context, c *cluster, o options) (searchResult, error) {
 	// Only the second half of the warm-up gives the rate: a JVM compiles in the first.
 	warmUp := o
 	warmUp.rate, warmUp.duration = 0, o.warmUp/2
-	var flatOut figures
+	var saturated figures
 	for range 2 {
 		var err error
-		if flatOut, err = runLoad(ctx, c, warmUp, nil); err != nil {
+		if saturated, err = runLoad(ctx, c, warmUp, nil); err != nil {
 			return searchResult{}, err
 		}
 	}
-	highest, err := bisect(flatOut.Rate/8, flatOut.Rate*1.25, o.searchSteps, func(rate int) (bool, error) {
+	highest, err := bisect(saturated.Rate/8, saturated.Rate*1.25, o.searchSteps, func(rate int) (bool, error) {
 		o.rate = rate
 		step, err := runLoad(ctx, c, o, nil)
 		return sustained(step, float64(rate)*o.duration.Seconds()), err
 	})
-	return searchResult{flatOut.Rate, highest}, err
+	return searchResult{saturated.Rate, highest}, err
 }
 
 // sustained reports whether 99 % of the updates that were due had their answer in time. Those that no caller was free

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
         name = "bench/run",
         description =
                 "Runs Cairn and a real etcd alternately under the same workloads, and reports the results of both."
-                        + " Without --work and --group, it runs the published workloads, which take an hour.",
+                        + " Without --work and --group, it runs the published workloads, which take about an hour.",
         mixinStandardHelpOptions = true)
 public final class Bench implements Callable<Integer> {
     private static final int CLEAN_UP_TRIES = 50;

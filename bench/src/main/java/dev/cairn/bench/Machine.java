@@ -18,7 +18,7 @@ final class Machine {
                 + Long.parseLong(field("/proc/meminfo", "MemTotal").replaceAll("\\D", "")) / KIBIBYTES_PER_GIBIBYTE
                 + " GiB, Linux " + System.getProperty("os.version") + "; Cairn "
                 + System.getProperty("bench.commit", "of unknown commit") + " as " + version(output(ours))
-                + " beside etcd " + version(output(etcd));
+                + " compared with etcd " + version(output(etcd));
     }
 
     /** @param output what a server prints for {@code --version} */

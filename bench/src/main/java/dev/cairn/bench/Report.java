@@ -30,10 +30,10 @@ final class Report {
         results.write(directory.resolve("results.json"));
         Files.writeString(directory.resolve("table.md"), Table.of(workloads, results));
         Plot amounts = new Plot(
-                "Cairn beside etcd 3.7: throughput and CPU (etcd = 1)",
+                "Cairn compared with etcd 3.7: throughput and CPU (etcd = 1)",
                 List.of("throughput (more is better)", "CPU (less is better)"));
         Plot latencies = new Plot(
-                "Cairn beside etcd 3.7: latency (etcd = 1, less is better)",
+                "Cairn compared with etcd 3.7: latency (etcd = 1, less is better)",
                 List.of("p50", "p99, or that of events", "p99 at a steady rate"));
         for (Workload workload : workloads) {
             results.of(workload.name()).ifPresent(measurement -> {
@@ -59,7 +59,8 @@ final class Report {
     /** The figures of the Kubernetes workloads that have a target for their ratio. */
     private static Plot kubernetes(List<Workload> workloads, Results results) {
         Plot plot = new Plot(
-                "Cairn beside etcd 3.7 under Kubernetes' load (etcd = 1)", List.of("more is better", "less is better"));
+                "Cairn compared with etcd 3.7 under Kubernetes' load (etcd = 1)",
+                List.of("more is better", "less is better"));
         for (Workload workload : workloads) {
             Optional<Results.Measurement> measurement = results.of(workload.name());
             if (workload.group() == Group.KUBERNETES && measurement.isPresent()) {

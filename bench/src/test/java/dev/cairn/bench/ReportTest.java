@@ -94,9 +94,8 @@ class ReportTest {
     @Test
     void shouldCountThePairsInWhichEtcdHasZero() {
         String slow = "rolling restart: requests over 100 ms";
-        assertThat(table(kubernetes(slow, "", 5, 0, 5, 0, 1, 10)))
-                .contains("| ∞ (0.10–∞) | ratio ≤ 0.5 | **missed** |");
-        assertThat(table(kubernetes(slow, "", 0, 0))).contains("| 0 | 0 | – | ratio ≤ 0.5 | met |");
+        assertThat(table(kubernetes(slow, "", 5, 0, 5, 0, 1, 10))).contains("| ∞ (0.10–∞) | ratio ≤ 1 | **missed** |");
+        assertThat(table(kubernetes(slow, "", 0, 0))).contains("| 0 | 0 | – | ratio ≤ 1 | met |");
     }
 
     @Test

@@ -1,10 +1,14 @@
 package dev.cairn.bench.process;
 
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.netty.handler.ssl.JdkSslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,11 +44,16 @@ record Certificates(Setting setting, Path fixtures) {
     /** Returns null without TLS. */
     @Nullable
     SslContext clientContext() throws IOException {
-        if (!setting.isKubernetes()) {
-            return null;
-        }
-        return GrpcSslContexts.forClient()
-                .trustManager(ca().toFile())
+        return setting.isKubernetes() ? build(GrpcSslContexts.forClient()) : null;
+    }
+
+    SSLSocketFactory newSocketFactory() throws IOException {
+        SslContext jdk = build(SslContextBuilder.forClient().sslProvider(SslProvider.JDK));
+        return ((JdkSslContext) jdk).context().getSocketFactory();
+    }
+
+    private SslContext build(SslContextBuilder client) throws IOException {
+        return client.trustManager(ca().toFile())
                 .keyManager(certificate().toFile(), key().toFile())
                 .build();
     }

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,7 @@ public final class Members implements Channels, AutoCloseable {
     private final Certificates certificates;
     private final Path directory;
     private final List<Server> all = new ArrayList<>();
+    private final List<CpuLimit> limits = new ArrayList<>();
     private final @Nullable SslContext tls;
     private String initialCluster = "";
     private double startMillis;
@@ -82,14 +84,40 @@ public final class Members implements Channels, AutoCloseable {
             if (setting.isKubernetes()) {
                 server.logQuietly(collectorLog(), () -> serves(server));
             }
+            if (setting == Setting.KUBERNETES_LIMITED_CPU) {
+                String name = "cairn-bench-" + directory.getFileName() + "-" + limits.size();
+                CpuLimit limit = CpuLimit.create(CpuLimit.CGROUPS, name, Setting.MILLICORES);
+                limits.add(limit);
+                server.limit(limit);
+            }
+        }
+        launchAll();
+        if (all.size() > 1) {
+            awaitAgreement();
+        }
+    }
+
+    private void launchAll() throws IOException {
+        for (Server server : all) {
             server.launch();
         }
         for (Server server : all) {
             startMillis = Math.max(startMillis, server.awaitReady());
         }
-        if (all.size() > 1) {
-            awaitAgreement();
+    }
+
+    /** Stops all members at once with SIGTERM, starts them again, and returns when they serve. */
+    public void restartTogether() throws IOException {
+        all.forEach(Server::terminate);
+        for (Server server : all) {
+            server.awaitEnd();
         }
+        launchAll();
+    }
+
+    /** For clients of the JSON gateway. No two factories share a connection or a TLS session. */
+    public SSLSocketFactory newSocketFactory() throws IOException {
+        return certificates.newSocketFactory();
     }
 
     /** Adds a replica and returns when it serves. It is not one of {@link #all}; the caller must close it. */
@@ -201,8 +229,8 @@ public final class Members implements Channels, AutoCloseable {
         return sum(Usage::residentMebibytes);
     }
 
-    public double ownMebibytes() throws IOException {
-        return sum(Usage::ownMebibytes);
+    public double anonymousMebibytes() throws IOException {
+        return sum(Usage::anonymousMebibytes);
     }
 
     private interface Amount {
@@ -272,6 +300,9 @@ public final class Members implements Channels, AutoCloseable {
         // The data is of no further use, and the last members of a cluster take seconds to stop gracefully.
         for (Server server : all) {
             server.discard();
+        }
+        for (CpuLimit limit : limits) {
+            limit.close();
         }
         Directories.remove(directory);
     }

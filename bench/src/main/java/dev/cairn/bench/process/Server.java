@@ -1,5 +1,6 @@
 package dev.cairn.bench.process;
 
+import dev.cairn.bench.process.Waiting.Condition;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +31,7 @@ public final class Server implements AutoCloseable {
     private final Path data;
     private volatile @Nullable Process process;
     private long launchedAtNanos;
-    private @Nullable BooleanSupplier probe;
+    private @Nullable Condition probe;
 
     /**
      * Does not start the server.
@@ -63,11 +63,15 @@ public final class Server implements AutoCloseable {
      *
      * @param serves whether the server answers a request
      */
-    void logQuietly(CollectorLog collectorLog, BooleanSupplier serves) {
+    void logQuietly(CollectorLog collectorLog, Condition serves) {
         builder.command().add("--log-level=error");
         builder.redirectOutput(errors.toFile());
         collectorLog.enableIn(builder.environment());
         probe = serves;
+    }
+
+    void limit(CpuLimit limit) {
+        builder.command().addAll(0, limit.commandPrefix());
     }
 
     /** The length of the database file, ours or etcd's. */
@@ -98,21 +102,22 @@ public final class Server implements AutoCloseable {
     }
 
     /** Returns immediately: one of three members becomes ready only after another one has been started. */
-    void launch() throws IOException {
+    public void launch() throws IOException {
         launchedAtNanos = System.nanoTime();
         process = builder.start();
     }
 
     double awaitReady() throws IOException {
-        return probe == null ? awaitReadyLine() : awaitAnswer(probe);
+        return probe == null ? awaitReadyLine() : awaitAnswer(PROBE_MILLIS, probe);
     }
 
-    private double awaitAnswer(BooleanSupplier serves) throws IOException {
-        Waiting.until(target + " to serve", PROBE_MILLIS, () -> {
+    /** Returns the milliseconds from the start of the process until the probe has succeeded. */
+    public double awaitAnswer(long pauseMillis, Condition serves) throws IOException {
+        Waiting.until(target + " to serve", pauseMillis, () -> {
             if (!running().isAlive()) {
                 throw new IllegalStateException("server exited before it was ready:\n" + Files.readString(errors));
             }
-            return serves.getAsBoolean();
+            return serves.holds();
         });
         return (System.nanoTime() - launchedAtNanos) / 1e6;
     }
@@ -176,6 +181,11 @@ public final class Server implements AutoCloseable {
         }
     }
 
+    /** Sends SIGTERM; returns immediately. */
+    void terminate() {
+        running().destroy();
+    }
+
     /** Kills the server like {@code kill -9}; returns immediately. */
     public void kill() {
         running().destroyForcibly();
@@ -195,7 +205,7 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    /** Returns when the process has ended after {@link #kill()}. */
+    /** Returns when the process has ended after {@link #kill()} or {@link #terminate()}. */
     public void awaitEnd() throws IOException {
         try {
             if (!running().waitFor(60, TimeUnit.SECONDS)) {

@@ -1,5 +1,6 @@
 package dev.cairn.bench.process;
 
+import java.io.IOException;
 import java.util.Optional;
 
 /** The environment in which the servers run. */
@@ -14,15 +15,19 @@ public enum Setting {
      */
     KUBERNETES,
     /** Like {@link #KUBERNETES}, with one member. */
-    KUBERNETES_ONE_MEMBER;
+    KUBERNETES_ONE_MEMBER,
+    /** Like {@link #KUBERNETES}, with a {@link CpuLimit} of {@value #MILLICORES} millicores for each member. */
+    KUBERNETES_LIMITED_CPU;
+
+    static final int MILLICORES = 250;
 
     /** The number of servers. */
     public int members() {
-        return this == THREE_MEMBERS || this == KUBERNETES ? 3 : 1;
+        return this == PLAIN || this == KUBERNETES_ONE_MEMBER ? 1 : 3;
     }
 
     boolean isKubernetes() {
-        return this == KUBERNETES || this == KUBERNETES_ONE_MEMBER;
+        return this != PLAIN && this != THREE_MEMBERS;
     }
 
     String scheme() {
@@ -30,7 +35,9 @@ public enum Setting {
     }
 
     /** The reason why this machine does not support the setting; empty if it does. */
-    public Optional<String> missing() {
-        return Optional.empty();
+    public Optional<String> missing() throws IOException {
+        return this == KUBERNETES_LIMITED_CPU && !CpuLimit.isAvailable(CpuLimit.CGROUPS)
+                ? Optional.of("limiting the CPU needs root and the CPU controller of cgroups")
+                : Optional.empty();
     }
 }

@@ -20,7 +20,7 @@ public record Usage(long pid) {
     }
 
     /** Resident memory without file pages, which the kernel can reclaim at any time. */
-    public double ownMebibytes() throws IOException {
+    public double anonymousMebibytes() throws IOException {
         return number("status", "RssAnon:") / KIBIBYTES_PER_MEBIBYTE;
     }
 

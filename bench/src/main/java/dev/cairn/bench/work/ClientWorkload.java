@@ -80,7 +80,7 @@ record ClientWorkload(
                 .add(Figures.STEADY_P999, millis(nanos, 99.9))
                 .add(Figures.WRITTEN, written / done)
                 .add(Figures.RESIDENT, members.residentMebibytes())
-                .add(Figures.OWN, members.ownMebibytes());
+                .add(Figures.ANONYMOUS, members.anonymousMebibytes());
     }
 
     private static double millis(@Nullable Histogram nanos, double percentile) {

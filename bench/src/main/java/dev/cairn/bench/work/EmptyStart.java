@@ -7,7 +7,7 @@ import java.io.IOException;
 /** Measures the start of an empty server, and its memory while it is idle. */
 record EmptyStart(Heading heading) implements Workload {
     private static final Figure IDLE = Figure.of("RSS idle", "MiB");
-    private static final Figure OWN_IDLE = Figure.of("own memory idle", "MiB");
+    private static final Figure ANONYMOUS_IDLE = Figure.of("anonymous memory idle", "MiB");
 
     private static final double IDLE_SECONDS = 5;
 
@@ -23,7 +23,7 @@ record EmptyStart(Heading heading) implements Workload {
             return new Sample()
                     .add(Figures.START, members.startMillis())
                     .add(IDLE, members.residentMebibytes())
-                    .add(OWN_IDLE, members.ownMebibytes());
+                    .add(ANONYMOUS_IDLE, members.anonymousMebibytes());
         }
     }
 }

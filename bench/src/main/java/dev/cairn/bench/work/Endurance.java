@@ -10,7 +10,7 @@ import java.io.IOException;
  */
 record Endurance(Heading heading, KubernetesCluster size) implements Workload {
     /** The peak of the last part to that of the second; the first contains the JVM's compilations. */
-    private static final Figure GROWTH = Figure.of("own memory at the end to that of minutes 5–10", "");
+    private static final Figure GROWTH = Figure.of("anonymous memory at the end to that of minutes 5–10", "");
 
     private static final double WARM_UP_SECONDS = 100;
     private static final int PARTS = 12;
@@ -19,7 +19,7 @@ record Endurance(Heading heading, KubernetesCluster size) implements Workload {
 
     static Target[] allTargets() {
         return new Target[] {
-            Target.ratio(Figures.OWN, 2),
+            Target.ratio(Figures.ANONYMOUS, 2),
             Target.ours(GROWTH, 1.1),
             Target.ours(Phase.LONGEST_PAUSE, 20).inEveryPair(),
             Target.ours(Phase.FULL_COLLECTIONS, 0).inEveryPair()
@@ -51,15 +51,15 @@ record Endurance(Heading heading, KubernetesCluster size) implements Workload {
                     .add(Figures.P99, hour.clients().get("p99"))
                     .add(Figures.P999, hour.clients().get("p999"))
                     .add(Phase.EVENT_P99, hour.clients().get("event_p99"))
-                    .add(Figures.OWN, hour.ownMebibytes())
+                    .add(Figures.ANONYMOUS, hour.anonymousMebibytes())
                     .add(
                             GROWTH,
-                            hour.part(PARTS - 1, PARTS).ownMebibytes()
-                                    / hour.part(1, PARTS).ownMebibytes())
+                            hour.part(PARTS - 1, PARTS).anonymousMebibytes()
+                                    / hour.part(1, PARTS).anonymousMebibytes())
                     .add(Phase.LONGEST_PAUSE, hour.longestPauseMillis())
                     .add(Phase.FULL_COLLECTIONS, hour.fullCollections());
             for (int i = 0; i < PARTS; i++) {
-                sample.add(Figures.OWN.in(minutes(i)), hour.part(i, PARTS).ownMebibytes());
+                sample.add(Figures.ANONYMOUS.in(minutes(i)), hour.part(i, PARTS).anonymousMebibytes());
             }
             for (int i = 0; i < PARTS; i++) {
                 sample.add(

@@ -14,7 +14,7 @@ public final class Figures {
     public static final Figure START = Figure.of("start", "ms");
     public static final Figure RESIDENT = Figure.of("RSS", "MiB");
     /** Resident memory without file pages. */
-    public static final Figure OWN = Figure.of("own memory", "MiB");
+    public static final Figure ANONYMOUS = Figure.of("anonymous memory", "MiB");
 
     private Figures() {}
 }

@@ -60,8 +60,10 @@ record HighestRate(Heading heading, KubernetesCluster size) implements Workload 
                     Kubeload.seconds("--warm-up", warmUpSeconds(run.plan())));
             return new Sample()
                     .add(RATE, search.clients().get("highest"))
-                    .add(Figures.THROUGHPUT.in("flat out"), search.clients().get("flat_out"))
-                    .add(Figures.OWN, search.ownMebibytes())
+                    .add(
+                            Figures.THROUGHPUT.in("at saturation"),
+                            search.clients().get("saturated"))
+                    .add(Figures.ANONYMOUS, search.anonymousMebibytes())
                     .add(Phase.LONGEST_PAUSE, search.longestPauseMillis())
                     .add(Phase.FULL_COLLECTIONS, search.fullCollections())
                     .add(FIRST_READ, start);

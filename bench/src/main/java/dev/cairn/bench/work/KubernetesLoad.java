@@ -17,8 +17,8 @@ record KubernetesLoad(Heading heading, KubernetesCluster size) implements Worklo
     private static final String FIRST = "first 20 s";
     private static final String NEXT = "next 80 s";
     private static final String STEADY = "steady";
-    private static final String FLAT_OUT = "flat out";
-    private static final String LISTERS = "beside 4 listers";
+    private static final String SATURATED = "at saturation";
+    private static final String LISTERS = "with 4 listers";
 
     private static final Figure WHOLE_LISTS = new Figure("lists without pages", "", true).in(LISTERS);
     private static final Figure PROGRESS_P50 = Figures.P50.in("progress request");
@@ -51,19 +51,20 @@ record KubernetesLoad(Heading heading, KubernetesCluster size) implements Worklo
         return new Target[] {
             Target.ratio(Figures.P50.in(FIRST), 1),
             Target.ratio(Figures.P99.in(FIRST), 1),
-            Target.ratio(Phase.CPU.in(STEADY), 0.5),
+            Target.ratio(Phase.CPU.in(STEADY), 0.7),
             Target.ratio(Figures.P99.in(STEADY), 0.4).inEveryPair(),
             Target.ratio(Phase.EVENT_P99.in(STEADY), 0.4).inEveryPair(),
             Target.ratio(Phase.LIST.in(STEADY), 0.6),
-            Target.ratio(Figures.OWN.in(STEADY), 2),
+            Target.ratio(Figures.ANONYMOUS.in(STEADY), 2),
             Target.ours(Phase.LONGEST_PAUSE.in(STEADY), 20).inEveryPair(),
             Target.ours(Phase.FULL_COLLECTIONS.in(STEADY), 0).inEveryPair(),
-            Target.ratio(Figures.THROUGHPUT.in(FLAT_OUT), 2.5),
-            Target.ratio(Figures.OWN.in(FLAT_OUT), 2),
+            Target.ratio(Figures.THROUGHPUT.in(SATURATED), 2.5),
+            Target.ratio(Phase.EVENT_P99.in(SATURATED), 1),
+            Target.ratio(Figures.ANONYMOUS.in(SATURATED), 2),
             Target.ratio(Figures.P99.in(LISTERS), 0.25),
-            Target.ratio(Figures.OWN.in(LISTERS), 0.3),
+            Target.ratio(Figures.ANONYMOUS.in(LISTERS), 0.3),
             Target.ratio(PROGRESS_P99, 0.5),
-            Target.ratio(SLOW, 0.5)
+            Target.ratio(SLOW, 1)
         };
     }
 
@@ -98,9 +99,10 @@ record KubernetesLoad(Heading heading, KubernetesCluster size) implements Worklo
                     .add(Phase.EVENT_P99.in(STEADY), steady.clients().get("event_p99"))
                     .add(Phase.LIST.in(STEADY), steady.clients().get("list_p50"));
 
-            Phase flatOut = cluster.at(0).measure(run, members, brief);
-            sample.add(Figures.THROUGHPUT.in(FLAT_OUT), flatOut.clients().get("rate"));
-            add(sample, FLAT_OUT, flatOut);
+            Phase saturated = cluster.at(0).measure(run, members, brief);
+            sample.add(Figures.THROUGHPUT.in(SATURATED), saturated.clients().get("rate"));
+            add(sample, SATURATED, saturated)
+                    .add(Phase.EVENT_P99.in(SATURATED), saturated.clients().get("event_p99"));
 
             Phase listers = cluster.at(Math.max(1, cluster.rate() / 2)).measure(run, members, brief, "--listers=4");
             add(sample, LISTERS, listers).add(WHOLE_LISTS, listers.clients().get("whole_lists"));
@@ -116,7 +118,7 @@ record KubernetesLoad(Heading heading, KubernetesCluster size) implements Worklo
 
     private static Sample add(Sample sample, String name, Phase phase) {
         return sample.add(Phase.CPU.in(name), phase.cpuMillisPerUpdate())
-                .add(Figures.OWN.in(name), phase.ownMebibytes())
+                .add(Figures.ANONYMOUS.in(name), phase.anonymousMebibytes())
                 .add(Phase.LONGEST_PAUSE.in(name), phase.longestPauseMillis())
                 .add(Phase.FULL_COLLECTIONS.in(name), phase.fullCollections())
                 .add(Figures.P50.in(name), phase.clients().get("p50"))

@@ -150,7 +150,7 @@ record Leases(Heading heading, int leases, int ttlSeconds) implements Workload {
                     .add(LEFT, 100.0 * left / lags.size())
                     .add(WHOLE_CPU, members.cpuSeconds() - cpu)
                     .add(Figures.RESIDENT, members.residentMebibytes())
-                    .add(Figures.OWN, members.ownMebibytes());
+                    .add(Figures.ANONYMOUS, members.anonymousMebibytes());
         }
 
         /** @return how many were requested within the time limit */

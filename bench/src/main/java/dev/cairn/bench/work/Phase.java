@@ -31,17 +31,17 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
      *
      * @param atMillis the time of day, like {@link System#currentTimeMillis()}
      * @param cpuSeconds of each member since its start
-     * @param ownMebibytes of the member that has the most
+     * @param anonymousMebibytes of the member that has the most
      */
-    record Reading(long atMillis, List<Double> cpuSeconds, double ownMebibytes) {
+    record Reading(long atMillis, List<Double> cpuSeconds, double anonymousMebibytes) {
         private static Reading of(Members members) throws IOException {
             List<Double> cpu = new ArrayList<>();
-            double own = 0;
+            double anonymous = 0;
             for (Server server : members.all()) {
                 cpu.add(server.usage().cpuSeconds());
-                own = Math.max(own, server.usage().ownMebibytes());
+                anonymous = Math.max(anonymous, server.usage().anonymousMebibytes());
             }
-            return new Reading(System.currentTimeMillis(), cpu, own);
+            return new Reading(System.currentTimeMillis(), cpu, anonymous);
         }
     }
 
@@ -74,8 +74,8 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
     }
 
     /** The most that one member has had. */
-    double ownMebibytes() {
-        return readings.stream().mapToDouble(Reading::ownMebibytes).max().orElseThrow();
+    double anonymousMebibytes() {
+        return readings.stream().mapToDouble(Reading::anonymousMebibytes).max().orElseThrow();
     }
 
     /** Of any member; NaN for etcd. */

@@ -42,7 +42,7 @@ record Sizing(Heading heading, Setting setting, KubernetesCluster size) implemen
             return new Sample()
                     // The first half contains the JVM's compilations.
                     .add(CORES, phase.part(1, 2).cores() * 1000)
-                    .add(Figures.OWN, phase.ownMebibytes())
+                    .add(Figures.ANONYMOUS, phase.anonymousMebibytes())
                     .add(Figures.RESIDENT, members.residentMebibytes() / setting.members())
                     .add(FILLED, filled / 1e6)
                     .add(WITH_HISTORY, server.storeFileBytes() / 1e6)

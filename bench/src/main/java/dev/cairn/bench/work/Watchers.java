@@ -26,8 +26,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watchers of one key whose values begin with the {@link System#nanoTime()} of their put. Events are counted on the
- * threads of the connections; everything else is confined to one thread.
+ * Watchers of one key or range. Values that are put begin with their {@link System#nanoTime()}. Events are counted on
+ * the threads of the connections; everything else is confined to one thread.
  */
 final class Watchers implements AutoCloseable {
     static final int PER_STREAM = 100;
@@ -37,6 +37,8 @@ final class Watchers implements AutoCloseable {
     private static final int DIGITS = 3;
 
     private final ByteString key;
+    private final ByteString rangeEnd;
+    private final int readersPerStream;
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final List<Map<Long, AtomicLong>> seen = new ArrayList<>();
     private final AtomicLong created = new AtomicLong();
@@ -46,7 +48,13 @@ final class Watchers implements AutoCloseable {
     private volatile boolean ended;
 
     Watchers(ByteString key) {
+        this(key, ByteString.EMPTY, PER_STREAM);
+    }
+
+    Watchers(ByteString key, ByteString rangeEnd, int readersPerStream) {
         this.key = key;
+        this.rangeEnd = rangeEnd;
+        this.readersPerStream = readersPerStream;
     }
 
     /**
@@ -59,9 +67,9 @@ final class Watchers implements AutoCloseable {
             channels.add(to.open(i));
         }
         WatchRequest create = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd))
                 .build();
-        int perStream = reading ? PER_STREAM : 1;
+        int perStream = reading ? readersPerStream : 1;
         for (int made = 0; made < count; made += perStream) {
             Stream stream = new Stream(reading);
             seen.add(stream.counts);
@@ -154,8 +162,10 @@ final class Watchers implements AutoCloseable {
             }
             long now = System.nanoTime();
             for (Event event : answer.getEventsList()) {
-                long put = event.getKv().getValue().asReadOnlyByteBuffer().getLong();
-                nanos.recordValue(Math.min(LIMIT_NANOS, Math.max(0, now - put)));
+                if (event.getType() == Event.EventType.PUT) {
+                    long put = event.getKv().getValue().asReadOnlyByteBuffer().getLong();
+                    nanos.recordValue(Math.min(LIMIT_NANOS, Math.max(0, now - put)));
+                }
             }
             AtomicLong count = counts.get(answer.getWatchId());
             if (count != null && answer.getEventsCount() > 0) {

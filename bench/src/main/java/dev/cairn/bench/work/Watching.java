@@ -31,7 +31,7 @@ record Watching(Heading heading, int watchers, int slow, double putsPerSecond, i
     private static final Figure EVENT_P50 = Figure.of("event p50", "ms");
     private static final Figure BURST = Figure.of("burst until seen by all", "ms");
     private static final Figure GROWTH = Figure.of("RSS growth", "MiB");
-    private static final Figure OWN_GROWTH = Figure.of("own memory growth", "MiB");
+    private static final Figure OWN_GROWTH = Figure.of("anonymous memory growth", "MiB");
 
     private static final int CONNECTIONS = 10;
 
@@ -78,7 +78,7 @@ record Watching(Heading heading, int watchers, int slow, double putsPerSecond, i
             burst(plan.count(burst));
             puts.set(0);
             double resident = members.residentMebibytes();
-            double own = members.ownMebibytes();
+            double own = members.anonymousMebibytes();
             fast.create(members, CONNECTIONS, watchers, true);
             idle.create(members.withWindow(SLOW_WINDOW_BYTES), CONNECTIONS, slow, false);
             if (!plan.cold()) {
@@ -95,9 +95,9 @@ record Watching(Heading heading, int watchers, int slow, double putsPerSecond, i
                     .add(CPU, (members.cpuSeconds() - cpu) * EVENTS_OF_CPU / events)
                     .add(BURST, seconds * 1000 / bursts)
                     .add(GROWTH, members.residentMebibytes() - resident)
-                    .add(OWN_GROWTH, members.ownMebibytes() - own)
+                    .add(OWN_GROWTH, members.anonymousMebibytes() - own)
                     .add(Figures.RESIDENT, members.residentMebibytes())
-                    .add(Figures.OWN, members.ownMebibytes());
+                    .add(Figures.ANONYMOUS, members.anonymousMebibytes());
         }
 
         /** @return the number of bursts; at least one */

@@ -22,6 +22,11 @@ public final class Workloads {
             new KubernetesLoad(
                     Heading.of("Kubernetes", Group.KUBERNETES, KubernetesLoad.allTargets()),
                     KubernetesCluster.HEADLINE),
+            new ColdStart(
+                    Heading.of("Kubernetes, cold start", Group.KUBERNETES, Target.ratio(ColdStart.P99, 2)),
+                    new KubernetesCluster(2_000, 3_000, 700)),
+            new LimitedRestart(
+                    Heading.of("rolling restart with 250 millicores", Group.RESTART, LimitedRestart.allTargets())),
             new HighestRate(
                     Heading.of("Kubernetes, a million objects", Group.KUBERNETES, Target.ratio(HighestRate.RATE, 2.5)),
                     new KubernetesCluster(130_000, 870_000, 0)),
@@ -45,6 +50,14 @@ public final class Workloads {
                     Keys.SPACE,
                     List.of("range", Keys.name(4711)),
                     new Steady(4_000, Requests.get())),
+            new WatchedDeletion(
+                    Heading.of(
+                            "delete of 4,000 keys, 500 watchers",
+                            Group.WATCH,
+                            Target.ratio(WatchedDeletion.CPU, 1),
+                            Target.ours(WatchedDeletion.GROWTH, 2.5)),
+                    4_000,
+                    500),
             new BytesWritten(Heading.of("bytes written, 100,000 keys", Group.DISK, BytesWritten.targets(1.2)), 100_000),
             new EmptyStart(Heading.of("start, empty", Group.RESTART, Target.ours(Figures.START, 500))),
             new FailOver(
@@ -60,11 +73,7 @@ public final class Workloads {
             new Watching(Heading.of("watch, 1,000 watchers", Group.WATCH, WATCHES), 1_000, 0, 20, 100),
             new Watching(Heading.of("watch, 10,000 watchers", Group.WATCH, WATCHES), 10_000, 0, 2, 20),
             new Watching(
-                    Heading.of("watch, one beside 1,000 that do not read", Group.WATCH, WATCHES),
-                    1,
-                    1_000,
-                    500,
-                    20_000),
+                    Heading.of("watch, one among 1,000 that do not read", Group.WATCH, WATCHES), 1, 1_000, 500, 20_000),
             new ClientWorkload(
                     Heading.of(
                             "lease keep-alive, 1000 clients",
@@ -96,7 +105,7 @@ public final class Workloads {
 
     private Workloads() {}
 
-    /** The workloads that run by default and are published. Three pairs of them take less than an hour. */
+    /** The workloads that run by default and are published. Three pairs of them take about an hour. */
     public static List<Workload> headline() {
         return HEADLINE;
     }

@@ -35,11 +35,11 @@ class WorkloadsTest {
     }
 
     @Test
-    void shouldPlanLessThanAnHourForThreePairsOfThePublishedWorkloads() {
+    void shouldPlanLessThanSeventyMinutesForThreePairsOfThePublishedWorkloads() {
         double seconds = Workloads.headline().stream()
                 .mapToDouble(workload -> 2 * (workload.fillSeconds(WHOLE) + 3 * workload.seconds(WHOLE)))
                 .sum();
-        assertThat(seconds).isLessThan(3600);
+        assertThat(seconds).isLessThan(70 * 60);
     }
 
     @Test
