@@ -24,6 +24,12 @@ final class HashCache {
     /** A pass invalidates one segment in turn for this many revisions of a batch. They fit into one step of hashing. */
     private static final int BATCH_PER_REFRESHED_SEGMENT = 16;
 
+    /** 128 KiB. With more revisions than bits, more keys are looked up. */
+    private static final int FILTER_BITS = 1 << 20;
+
+    /** A bit for each old revision that may have a successor. The others need no lookup in the index. */
+    private final BitSet superseded = new BitSet();
+
     private final int batchMax;
     private final BitSet invalid = new BitSet();
     private Segments cached = new Segments();
@@ -92,6 +98,7 @@ final class HashCache {
         segmentRecords = Math.max(Math.min(SEGMENT_RECORDS, batchMax), 2 * keys / SEGMENTS_MAX);
         built.size = 0;
         total = new CombinedCrc();
+        superseded.clear();
         invalid.clear();
         invalidateInTurn(compacted);
     }
@@ -111,6 +118,12 @@ final class HashCache {
 
     void invalidate(long main) {
         invalid.set(cached.indexOf(main));
+        superseded.set(Math.floorMod(main, FILTER_BITS));
+    }
+
+    /** False only if this pass has not invalidated the main revision. */
+    boolean mayBeSuperseded(long main) {
+        return superseded.get(Math.floorMod(main, FILTER_BITS));
     }
 
     int segments() {

@@ -13,7 +13,6 @@ import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.view.ReadView;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.BitSet;
 import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -38,9 +37,6 @@ public final class KvHash {
     private static final byte[] BUCKET = "key".getBytes(StandardCharsets.US_ASCII);
     private static final KeyRange ALL_KEYS = KeyRange.of(KeyRange.FIRST_KEY, KeyRange.FIRST_KEY);
 
-    /** 128 KiB. With more revisions than bits, more keys are looked up. */
-    private static final int FILTER_BITS = 1 << 20;
-
     private final long revision;
     private final long compacted;
 
@@ -57,13 +53,6 @@ public final class KvHash {
 
     /** How many more records or cached segments the current step may process. */
     private long budget;
-
-    /**
-     * For a compaction: a bit for each old revision that may have a successor. The previous compaction has finished, so
-     * an old revision is superseded only by one that this compaction covers. All others are kept, and need no lookup in
-     * the index, which would take most of the time in a large store.
-     */
-    private final BitSet superseded = new BitSet();
 
     /** Only a compaction that keeps something has the two phases in the middle. */
     private enum Phase {
@@ -130,7 +119,6 @@ public final class KvHash {
         return scan(txn, revision, (at, record) -> {
             Revision previous = RevisionRecord.previousOf(record);
             if (previous != null && previous.main() <= compacted) {
-                superseded.set(bitOf(previous));
                 cache.invalidate(previous.main());
             }
         });
@@ -177,10 +165,6 @@ public final class KvHash {
         }
     }
 
-    private static int bitOf(Revision old) {
-        return Math.floorMod(old.main(), FILTER_BITS);
-    }
-
     private boolean hasTombstoneAtRevision(ReadTxn txn) {
         try (Cursor cursor = txn.cursor(Layout.REV)) {
             boolean found = cursor.seek(Layout.revisionKey(revision, 0));
@@ -221,7 +205,8 @@ public final class KvHash {
             // The mark of a bumped revision. For etcd it is a live key with an empty name.
             return true;
         }
-        if (cache != null && !superseded.get(bitOf(at))) {
+        if (cache != null && !cache.mayBeSuperseded(at.main())) {
+            // The previous compaction has finished, so only a revision that this one covers can be a successor.
             return true;
         }
         ByteBuffer entry = ReadView.IDX.get(view.txn(), KeyValues.keyOf(keyValue));

@@ -2,11 +2,13 @@ package dev.cairn.mvcc.compression;
 
 import com.github.luben.zstd.ZstdDictTrainer;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
- * Collects {@link #SAMPLES_BYTES} of samples and trains one dictionary on them. Confined to one thread at a time. The
+ * Collects {@link #SAMPLES_BYTES} of samples and trains a dictionary on them. Confined to one thread at a time. The
  * result depends only on the samples.
  */
 public final class DictionaryTrainer {
@@ -21,16 +23,34 @@ public final class DictionaryTrainer {
     /** One of this many samples is left out of the training, to judge the result. */
     private static final int HELD_OUT_EVERY = 5;
 
-    private final List<ByteString> samples = new ArrayList<>();
+    /** The samples, one after the other. They live for minutes, so as objects they would fill the old generation. */
+    private byte[] samples = new byte[0];
+
     private int bytes;
+    private int[] lengths = new int[1];
+    private int count;
 
     /** Copies a sample, unless there are enough. */
     public void add(ByteString sample) {
-        if (!isFull()) {
-            int length = Math.min(sample.size(), SAMPLE_BYTES_MAX);
-            samples.add(ByteString.copyFrom(sample.asReadOnlyByteBuffer(), length));
-            bytes += length;
+        if (isFull()) {
+            return;
         }
+        int length = Math.min(sample.size(), SAMPLE_BYTES_MAX);
+        if (bytes + length > samples.length) {
+            samples = Arrays.copyOf(samples, Math.min(2 * (bytes + length), SAMPLES_BYTES + SAMPLE_BYTES_MAX));
+        }
+        if (count == lengths.length) {
+            lengths = Arrays.copyOf(lengths, 2 * count);
+        }
+        sample.substring(0, length).copyTo(samples, bytes);
+        lengths[count++] = length;
+        bytes += length;
+    }
+
+    /** Forgets the samples, and keeps their memory for the next ones. */
+    public void clear() {
+        bytes = 0;
+        count = 0;
     }
 
     public boolean isFull() {
@@ -44,12 +64,14 @@ public final class DictionaryTrainer {
         }
         ZstdDictTrainer trainer = new ZstdDictTrainer(bytes, DICTIONARY_BYTES, Compressor.LEVEL);
         List<ByteString> heldOut = new ArrayList<>();
-        for (int i = 0; i < samples.size(); i++) {
+        int start = 0;
+        for (int i = 0; i < count; i++) {
             if (i % HELD_OUT_EVERY == 0) {
-                heldOut.add(samples.get(i));
+                heldOut.add(UnsafeByteOperations.unsafeWrap(samples, start, lengths[i]));
             } else {
-                trainer.addSample(samples.get(i).toByteArray());
+                trainer.addSample(Arrays.copyOfRange(samples, start, start + lengths[i]));
             }
+            start += lengths[i];
         }
         Dictionary trained;
         try {

@@ -26,7 +26,7 @@ public final class RevisionWriter implements AutoCloseable {
     private final StoreFailure failure;
     private final boolean compresses;
     private Compressor compressor = new Compressor(Dictionary.NONE);
-    private DictionaryTrainer trainer = new DictionaryTrainer();
+    private final DictionaryTrainer trainer = new DictionaryTrainer();
     private int samplingInterval = 1;
     private long compressedValues;
 
@@ -42,7 +42,7 @@ public final class RevisionWriter implements AutoCloseable {
     public void trainIfDue() {
         if (trainer.isFull()) {
             pending = trainer.improve(compressor.dictionary());
-            trainer = new DictionaryTrainer();
+            trainer.clear();
             samplingInterval = Math.min(SAMPLING_INTERVAL_MAX, samplingInterval * SAMPLING_GROWTH);
         }
     }
@@ -60,7 +60,7 @@ public final class RevisionWriter implements AutoCloseable {
     public Batch beginWith(WriteTxn txn, Dictionary dictionary) {
         DictionaryTable dictionaries = DictionaryTable.read(txn);
         dictionaries.select(txn, dictionary);
-        trainer = new DictionaryTrainer();
+        trainer.clear();
         samplingInterval = 1;
         return begin(txn, dictionaries);
     }
