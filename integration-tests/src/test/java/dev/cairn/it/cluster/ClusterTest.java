@@ -5,12 +5,22 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.it.process.SlowRelay;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.PutResponse;
+import dev.cairn.testing.Ports;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,6 +102,39 @@ class ClusterTest {
             group.awaitLeader();
             // There was exactly one election, the one requested by the leader.
             assertThat(group.status(other).get("raftTerm").getAsLong()).isEqualTo(term + 1);
+        }
+    }
+
+    @Test
+    void shouldPassOnProposalsThatReachTheLeaderAfterItsHandOver() throws Exception {
+        String timeout = "--election-timeout=4000";
+        try (Group group = Group.found(directory, List.of(timeout), Group.ours(), Group.ours(), Group.ours())) {
+            group.makeLeader(0);
+            // After its restart, this member is not the one that has been connected for longest.
+            ServerProcess distant = group.member(2);
+            distant.kill();
+            int port = Ports.next();
+            distant.withFlags(group.flags(2, "new", timeout, "--listen-peer-urls=http://127.0.0.1:" + port));
+            SlowRelay relay = new SlowRelay(URI.create(distant.peerUrl()).getPort(), port, Duration.ofMillis(300));
+            try (relay) {
+                distant.start();
+                group.client(2).put("connected", "", 0);
+                KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(group.client(2).channel());
+                PutRequest put = PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .build();
+                List<Future<PutResponse>> puts = new ArrayList<>(List.of(kv.put(put)));
+
+                group.member(0).signal("TERM");
+                await().atMost(Group.LIMIT).pollInterval(Duration.ofMillis(10)).until(() -> {
+                    puts.add(kv.put(put));
+                    return !group.member(0).isRunning();
+                });
+
+                for (Future<PutResponse> response : puts) {
+                    assertThat(response).succeedsWithin(Group.LIMIT);
+                }
+            }
         }
     }
 

@@ -348,7 +348,10 @@ public final class EtcdServer implements AutoCloseable {
     /** Lets another voter lead. Blocks for at most the timeout of a request. */
     public void transferLeadership() {
         new LeadershipTransfer(cluster(), status(), raft())
-                .handOver(replication.peers()::longestActive, replication.requestTimeout());
+                .handOver(
+                        replication.peers()::longestActive,
+                        replication.requestTimeout(),
+                        config.electionTimeoutMillis());
     }
 
     /** Ends the streams that would otherwise keep the client port from closing. */

@@ -18,6 +18,8 @@ import org.slf4j.LoggerFactory;
 public final class LeadershipTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
+    private static final long LINGER_MILLIS_MAX = 2000;
+
     private final Cluster cluster;
     private final MemberStatus status;
     private final RaftGroup raft;
@@ -46,11 +48,12 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Transfers leadership if this member is the leader and another voter is connected. Blocks for at most the limit.
+     * Transfers leadership if this member is the leader and another voter is connected. Blocks for at most the limit,
+     * and after a transfer for half an election timeout, up to two seconds.
      *
      * @param successor chooses among the other voters; returns null if none is connected
      */
-    public void handOver(Function<List<Member>, @Nullable Member> successor, Duration limit) {
+    public void handOver(Function<List<Member>, @Nullable Member> successor, Duration limit, long electionMillis) {
         long self = cluster.localId();
         List<Member> others = cluster.view().voters().stream()
                 .filter(member -> member.id() != self)
@@ -92,5 +95,20 @@ public final class LeadershipTransfer {
                 .addKeyValue("local-member-id", MemberIdentity.hex(self))
                 .addKeyValue("transferee-member-id", MemberIdentity.hex(next.id()))
                 .log();
+        if (moved) {
+            linger(electionMillis);
+        }
+    }
+
+    /**
+     * Until the other members know the new leader, they forward proposals to this one, which passes them on. They never
+     * repeat them, so a stop at once would make their clients wait for the request timeout.
+     */
+    private static void linger(long electionMillis) {
+        try {
+            Thread.sleep(Math.min(electionMillis / 2, LINGER_MILLIS_MAX));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }
