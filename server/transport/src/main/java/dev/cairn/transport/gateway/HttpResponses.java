@@ -5,7 +5,7 @@ import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.HttpStream;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the responses of calls to HTTP responses. */
@@ -58,7 +58,7 @@ final class HttpResponses {
         final CompletableFuture<HttpResponse> reply;
         final ResponseQueue queue;
 
-        Queued(CompletableFuture<HttpResponse> reply, Executor eventLoop) {
+        Queued(CompletableFuture<HttpResponse> reply, ScheduledExecutorService eventLoop) {
             this.reply = reply;
             this.queue = new ResponseQueue(eventLoop);
         }
@@ -84,7 +84,7 @@ final class HttpResponses {
         private @Nullable Message message;
         private boolean isLong;
 
-        One(CompletableFuture<HttpResponse> reply, Executor eventLoop) {
+        One(CompletableFuture<HttpResponse> reply, ScheduledExecutorService eventLoop) {
             super(reply, eventLoop);
         }
 
@@ -127,7 +127,7 @@ final class HttpResponses {
         /** Volatile because services read it from their own threads. */
         private volatile boolean headersSent;
 
-        Lines(CompletableFuture<HttpResponse> reply, Executor eventLoop) {
+        Lines(CompletableFuture<HttpResponse> reply, ScheduledExecutorService eventLoop) {
             super(reply, eventLoop);
         }
 

@@ -36,6 +36,9 @@ final class JsonTranscoder implements JsonChunks {
      */
     static final int PIECE_BYTES = 12 << 10;
 
+    /** Allocated for each field, so it has room for little more than a tag and a number. */
+    private static final int FIELD_BUFFER_BYTES = 32;
+
     private final InputStream encoded;
     private final CodedInputStream in;
     private final ArrayDeque<Level> levels = new ArrayDeque<>();
@@ -149,7 +152,7 @@ final class JsonTranscoder implements JsonChunks {
             level.list = field;
         }
         ByteString.Output gathered = field.isRepeated() ? level.elements : level.singles;
-        CodedOutputStream copy = CodedOutputStream.newInstance(gathered);
+        CodedOutputStream copy = CodedOutputStream.newInstance(gathered, FIELD_BUFFER_BYTES);
         int wireType = WireFormat.getTagWireType(tag);
         int length = wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? in.readRawVarint32() : 0;
         if (length > PIECE_BYTES && canBeOpened(field)) {

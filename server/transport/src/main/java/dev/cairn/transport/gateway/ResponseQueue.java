@@ -3,7 +3,8 @@ package dev.cairn.transport.gateway;
 import dev.cairn.transport.http.HttpStream;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +22,7 @@ final class ResponseQueue {
     /** Maximum number of bytes written without a break. */
     private static final int ROUND_BYTES = 128 << 10;
 
-    private final Executor eventLoop;
+    private final ScheduledExecutorService eventLoop;
     private final ArrayDeque<JsonChunks> texts = new ArrayDeque<>();
 
     /**
@@ -36,7 +37,7 @@ final class ResponseQueue {
     private boolean resuming;
     private Runnable onReady = () -> {};
 
-    ResponseQueue(Executor eventLoop) {
+    ResponseQueue(ScheduledExecutorService eventLoop) {
         this.eventLoop = eventLoop;
     }
 
@@ -124,7 +125,8 @@ final class ResponseQueue {
                 }
                 if (after != null && written >= ROUND_BYTES) {
                     resuming = true;
-                    eventLoop.execute(this::resume);
+                    // Netty would run a plain task before it polls the sockets again.
+                    eventLoop.schedule(this::resume, 0, TimeUnit.NANOSECONDS);
                     return;
                 }
                 next = after;

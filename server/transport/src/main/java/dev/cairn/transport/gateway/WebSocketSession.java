@@ -5,7 +5,7 @@ import dev.cairn.transport.http.HttpStream;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.Arrays;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +35,7 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
      * @param opener starts the call
      */
     WebSocketSession(
-            Executor eventLoop,
+            ScheduledExecutorService eventLoop,
             JsonRequests<Q> requests,
             MethodDescriptor.MethodType type,
             int valueBytesMax,
