@@ -76,10 +76,9 @@ public final class Gateway implements HttpHandler {
         String method =
                 form && override != null && !override.isEmpty() ? override.toUpperCase(Locale.ROOT) : request.method();
         MethodDescriptor<?, ?> called = Routes.find(request.path());
-        Status refusal = refusal(called, method);
-        if (called == null || refusal != null) {
+        if (called == null || !method.equals("POST")) {
             return CompletableFuture.completedFuture(
-                    HttpResponses.error(refusal == null ? HttpResponses.NOT_FOUND : refusal));
+                    HttpResponses.error(called == null ? HttpResponses.NOT_FOUND : HttpResponses.METHOD_NOT_ALLOWED));
         }
         CallHeaders headers;
         try {
@@ -103,13 +102,6 @@ public final class Gateway implements HttpHandler {
                 && head.method().equals("POST")
                 && !FORM.equals(head.header("content-type"))
                 && !WebSocketUpgrade.isWanted(head);
-    }
-
-    private static @Nullable Status refusal(@Nullable MethodDescriptor<?, ?> called, String method) {
-        if (called == null) {
-            return HttpResponses.NOT_FOUND;
-        }
-        return method.equals("POST") ? null : HttpResponses.METHOD_NOT_ALLOWED;
     }
 
     private static HttpConnection connection(HttpRequest request) {
@@ -227,7 +219,7 @@ public final class Gateway implements HttpHandler {
         return (MethodDescriptor<Q, R>) method;
     }
 
-    private static Status invalid(JsonFormatException mistake) {
-        return Status.INVALID_ARGUMENT.withDescription(mistake.getMessage());
+    private static Status invalid(JsonFormatException error) {
+        return Status.INVALID_ARGUMENT.withDescription(error.getMessage());
     }
 }

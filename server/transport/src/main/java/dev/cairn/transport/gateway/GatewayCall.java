@@ -188,7 +188,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
         context.cancel(null);
         Listener<Q> to = service;
         if (to != null) {
-            run(to::onCancel);
+            context.run(to::onCancel);
         }
     }
 
@@ -260,10 +260,10 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
 
     private void notifyReady() {
         boolean ready = isReady();
-        boolean news = ready && !wasReady;
+        boolean becameReady = ready && !wasReady;
         wasReady = ready;
         Listener<Q> to = service;
-        if (news && to != null) {
+        if (becameReady && to != null) {
             guarded(to::onReady);
         }
     }
@@ -284,10 +284,6 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             finish(Status.UNKNOWN.withDescription("Application error processing RPC"));
             cancelService();
         }
-    }
-
-    private void run(Runnable event) {
-        context.run(event);
     }
 
     private void finish(Status status) {
@@ -350,7 +346,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             finish(status);
             Listener<Q> to = service;
             if (to != null) {
-                run(to::onComplete);
+                context.run(to::onComplete);
             }
             context.cancel(null);
         });

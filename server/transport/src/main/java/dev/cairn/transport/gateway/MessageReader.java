@@ -1,6 +1,5 @@
 package dev.cairn.transport.gateway;
 
-import com.google.common.base.CharMatcher;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
@@ -52,7 +51,7 @@ final class MessageReader {
     private static final Pattern NUMBER = Pattern.compile(
             "(-?)(0|[1-9][0-9]*)(?:\\.([0-9]+))?(?:[eE]([-+]?[0-9]+)|[eE](?=.))?(?![-+._a-zA-Z0-9]).*", Pattern.DOTALL);
 
-    private static final CharMatcher ZERO = CharMatcher.is('0');
+    private static final Pattern LEADING_ZEROS = Pattern.compile("^0+");
 
     private final Map<Descriptor, Map<String, FieldDescriptor>> fieldsByName = new ConcurrentHashMap<>();
 
@@ -213,12 +212,16 @@ final class MessageReader {
             return null;
         }
         // Only the significant digits are converted: that takes quadratic time, and the client chooses the length.
-        String digits = ZERO.trimTrailingFrom(number.group(2) + Objects.toString(number.group(3), ""));
-        String significant = ZERO.trimLeadingFrom(digits);
+        String digits = number.group(2) + Objects.toString(number.group(3), "");
+        int end = digits.length();
+        while (end > 0 && digits.charAt(end - 1) == '0') {
+            end--;
+        }
+        String significant = LEADING_ZEROS.matcher(digits.substring(0, end)).replaceFirst("");
         if (significant.isEmpty()) {
             return BigInteger.ZERO;
         }
-        long zeros = number.group(2).length() - digits.length();
+        long zeros = number.group(2).length() - end;
         try {
             zeros += Integer.parseInt(Objects.toString(number.group(4), "0"));
         } catch (NumberFormatException e) {

@@ -115,6 +115,12 @@ class MessageReaderTest {
         assertThat(range(json).getLimit()).isEqualTo(7);
     }
 
+    @ParameterizedTest
+    @CsvSource({"100, 100", "-0.0e99, 0", "-1.50e+2, -150", "1200e-2, 12", "0.000000000000000000000007e24, 7"})
+    void shouldReadIntegersInAnyNotation(String text, long value) throws JsonFormatException {
+        assertThat(range("{\"limit\":" + text + "}").getLimit()).isEqualTo(value);
+    }
+
     @Test
     void shouldRefuseInvalidUtf8() {
         byte[] notUtf8 = "{\"key\":\"x\"}".getBytes(StandardCharsets.UTF_8);
