@@ -3,6 +3,7 @@ package dev.cairn.peers;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
@@ -16,7 +17,23 @@ import java.util.concurrent.Executor;
  * connection.
  */
 final class Peer {
-    private final PeerLink link;
+    /**
+     * What the streams, the pipeline, the snapshots and the probes to one member share. Thread-safe.
+     *
+     * @param peer the ID of that member
+     * @param loop runs the outgoing connections
+     */
+    record Link(
+            long peer,
+            PeerConfig config,
+            EventLoop loop,
+            PeerConnector connector,
+            UrlPicker picker,
+            PeerStatus status,
+            RaftHost host,
+            PeerListener listener) {}
+
+    private final Link link;
     private final UrlPicker probePicker;
     private final StreamWriter appendWriter;
     private final StreamWriter messageWriter;
@@ -26,7 +43,7 @@ final class Peer {
     private final SnapshotSender snapshots;
     private final Prober prober;
 
-    Peer(PeerLink link, List<PeerUrl> urls, InboundFilter inboundFilter, Executor blocking, Runnable snapshotEnded) {
+    Peer(Link link, List<PeerUrl> urls, InboundFilter inboundFilter, Executor blocking, Runnable snapshotEnded) {
         this.link = link;
         probePicker = new UrlPicker(urls);
         appendWriter = new StreamWriter(link, StreamKind.APPEND);

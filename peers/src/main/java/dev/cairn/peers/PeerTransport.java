@@ -273,9 +273,10 @@ public final class PeerTransport implements AutoCloseable {
         return remote;
     }
 
-    private PeerLink link(long id, List<PeerUrl> urls, PeerListener statusListener) {
+    private Peer.Link link(long id, List<PeerUrl> urls, PeerListener statusListener) {
         PeerStatus status = new PeerStatus(id, statusListener);
-        return new PeerLink(id, config, network.loops().next(), connector, new UrlPicker(urls), status, host, listener);
+        return new Peer.Link(
+                id, config, network.loops().next(), connector, new UrlPicker(urls), status, host, listener);
     }
 
     private void log(String text, long id, List<String> urls) {

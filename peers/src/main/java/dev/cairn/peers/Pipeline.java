@@ -32,7 +32,7 @@ final class Pipeline {
 
     private static final int RESPONSE_BYTES_MAX = 64 << 10;
 
-    private final PeerLink link;
+    private final Peer.Link link;
     private final Duration limit;
     private final ArrayBlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_MESSAGES_MAX);
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -42,7 +42,7 @@ final class Pipeline {
     /** Messages delivered since the last failure. */
     private long delivered;
 
-    Pipeline(PeerLink link) {
+    Pipeline(Peer.Link link) {
         this.link = link;
         this.limit = link.config().dialTimeout().plus(link.config().readTimeout());
         for (int i = 0; i < CONNECTIONS; i++) {

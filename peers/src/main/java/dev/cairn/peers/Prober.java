@@ -30,14 +30,14 @@ final class Prober {
     private static final Pattern OK = Pattern.compile("\"OK\"\\s*:\\s*true");
     private static final Pattern NOW = Pattern.compile("\"Now\"\\s*:\\s*\"([^\"]{1,64})\"");
 
-    private final PeerLink link;
+    private final Peer.Link link;
     private final UrlPicker picker;
     private final HttpConnection connection;
     private @Nullable Future<?> ticks;
     private long smoothedNanos;
 
     /** @param picker used by the prober only: a URL that fails here must not affect the streams */
-    Prober(PeerLink link, UrlPicker picker) {
+    Prober(Peer.Link link, UrlPicker picker) {
         this.link = link;
         this.picker = picker;
         this.connection = new HttpConnection(link.loop(), link.connector(), RESPONSE_BYTES_MAX);

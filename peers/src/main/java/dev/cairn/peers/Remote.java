@@ -7,10 +7,10 @@ import dev.cairn.raft.message.Message;
  * pipeline. This allows a member that does not know a new member yet to bring it up to date. Thread-safe.
  */
 final class Remote {
-    private final PeerLink link;
+    private final Peer.Link link;
     private final Pipeline pipeline;
 
-    Remote(PeerLink link) {
+    Remote(Peer.Link link) {
         this.link = link;
         pipeline = new Pipeline(link);
     }

@@ -50,7 +50,7 @@ final class SnapshotSender {
     /** The peer may have to sync gigabytes to its disk before it responds. */
     private static final Duration RESPONSE_LIMIT = Duration.ofMinutes(5);
 
-    private final PeerLink link;
+    private final Peer.Link link;
     private final Executor blocking;
     private final Runnable ended;
     private final ArrayDeque<SnapshotSource> waiting = new ArrayDeque<>();
@@ -58,7 +58,7 @@ final class SnapshotSender {
     private boolean stopped;
 
     /** @param ended run once for each submitted snapshot */
-    SnapshotSender(PeerLink link, Executor blocking, Runnable ended) {
+    SnapshotSender(Peer.Link link, Executor blocking, Runnable ended) {
         this.link = link;
         this.blocking = blocking;
         this.ended = ended;

@@ -43,7 +43,7 @@ final class StreamReader {
     private static final long REPEATED_WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final StreamKind kind;
-    private final PeerLink link;
+    private final Peer.Link link;
     private final InboundFilter inboundFilter;
 
     private boolean stopped;
@@ -64,7 +64,7 @@ final class StreamReader {
     private String lastWarning = "";
     private long lastWarningNanos;
 
-    StreamReader(PeerLink link, StreamKind kind, InboundFilter inboundFilter) {
+    StreamReader(Peer.Link link, StreamKind kind, InboundFilter inboundFilter) {
         this.link = link;
         this.kind = kind;
         this.inboundFilter = inboundFilter;

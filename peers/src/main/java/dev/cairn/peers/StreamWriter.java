@@ -38,13 +38,13 @@ final class StreamWriter {
     private static final int FIRST_BYTES = 1024;
 
     private final StreamKind kind;
-    private final PeerLink link;
+    private final Peer.Link link;
     private final ArrayBlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_MESSAGES_MAX);
     private final Object lock = new Object();
     private volatile @Nullable Connection attached;
     private boolean stopped;
 
-    StreamWriter(PeerLink link, StreamKind kind) {
+    StreamWriter(Peer.Link link, StreamKind kind) {
         this.link = link;
         this.kind = kind;
     }
