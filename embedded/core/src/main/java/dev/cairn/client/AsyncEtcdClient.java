@@ -9,8 +9,9 @@ import java.util.concurrent.CompletableFuture;
  * The methods of {@link EtcdClient} that would block, as futures. They fail with {@link EtcdException}. Calls that are
  * in flight together have no order. Cancelling a future gives the call up, but does not undo a write. Thread-safe.
  *
- * <p>A lock, lease or watch may arrive after a {@code get} or a stage of its future has timed out. It is given up five
- * seconds after its stages have ended, unless it is fetched, passed to {@code thenAccept} or used by then.
+ * <p>A lock, lease or watch may arrive after a {@code get} or a stage of its future has timed out. Unless a {@code
+ * thenAccept} or another future still waits for it, or the caller returns within five seconds, it is given up before any
+ * stage has seen it, and the future fails as {@code UNAVAILABLE}.
  */
 public interface AsyncEtcdClient {
     /** See {@link EtcdClient#get(String)}. */

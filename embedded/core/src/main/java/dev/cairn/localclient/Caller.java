@@ -115,7 +115,7 @@ record Caller(Connection connection, Login login, Duration timeout, long session
         // The first key is one that the watch's user may read, and is cheaper to read than the range.
         Query first = Query.of(KeyRange.of(keys.start(), new byte[0])).keysOnly();
         Operation<Watch<List<Event>>> opening = range(first).map(page -> watch(keys, page.revision(), options));
-        return request(opening).orDispose(watch -> ((SourceWatch<?>) watch).abortIfUnused());
+        return request(opening).orDispose(Watch::close);
     }
 
     Watch<List<Event>> watch(KeyRange keys, long afterRevision, List<WatchOption> options) {
@@ -125,20 +125,20 @@ record Caller(Connection connection, Login login, Duration timeout, long session
 
     Request<Lease> lease() {
         Operation<Lease> granting = RenewedLease.grant(this).map(lease -> lease);
-        return request(granting).orDispose(lease -> ((RenewedLease) lease).abortIfUnused());
+        return request(granting).orDispose(lease -> ((RenewedLease) lease).abort());
     }
 
     /** @param type what the caller sees of the lock */
     <T extends Lock> Request<T> acquire(String name, String value, Class<T> type) {
         Contender contender = new Contender(this, name, value, FOREVER);
         Operation<T> winning = contender.map(won -> type.cast(won.orElseThrow()));
-        return new Request<>(connection, winning, FOREVER).orDispose(lock -> contender.leaveIfUnused());
+        return new Request<>(connection, winning, FOREVER).orDispose(lock -> contender.leave());
     }
 
     Request<Optional<Lock>> tryLock(String name, Duration wait) {
         Contender contender = new Contender(this, name, "", wait);
         Operation<Optional<Lock>> trying = contender.map(won -> won.map(Lock.class::cast));
-        return new Request<>(connection, trying, FOREVER).dueAfter(wait).orDispose(lock -> contender.leaveIfUnused());
+        return new Request<>(connection, trying, FOREVER).dueAfter(wait).orDispose(lock -> contender.leave());
     }
 
     Request<Optional<String>> leader(String election) {

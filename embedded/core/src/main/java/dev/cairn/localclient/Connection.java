@@ -103,7 +103,13 @@ public final class Connection {
 
     /** Logs on a callback thread, because the cause's methods may be code of the application. Any thread. */
     void warn(String message, Throwable cause) {
-        notifyListener(() -> LOG.warn("{}: {}", message, cause.toString(), cause));
+        notifyListener(() -> {
+            try {
+                LOG.warn("{}: {}", message, cause.toString(), cause);
+            } catch (RuntimeException e) {
+                LOG.warn("{}: {}", message, cause.getClass().getName());
+            }
+        });
     }
 
     /** Starts the activity on the client thread. */

@@ -134,7 +134,6 @@ final class Contender extends Operation<Optional<HeldLock>> {
         RangeResponse older = response.getResponses(0).getResponseRange();
         if (older.getKvsCount() == 0) {
             place.watchKey();
-            place.lease().markUnused();
             won = true;
             succeed(Optional.of(place));
             return;
@@ -167,12 +166,6 @@ final class Contender extends Operation<Optional<HeldLock>> {
     void leave() {
         if (lease != null) {
             lease.abort();
-        }
-    }
-
-    void leaveIfUnused() {
-        if (lease != null) {
-            lease.abortIfUnused();
         }
     }
 

@@ -56,7 +56,6 @@ final class HeldLock implements Leadership {
 
     @Override
     public long fencingToken() {
-        lease.markUsed();
         return createRevision;
     }
 

@@ -40,9 +40,6 @@ final class RenewedLease implements Lease, Activity {
     private final Runnable ending = this::abort;
     private boolean ended;
 
-    /** Whether the application relies on the lease, as far as its calls tell. */
-    private volatile boolean used;
-
     private enum State {
         HELD,
         RELEASED,
@@ -92,7 +89,7 @@ final class RenewedLease implements Lease, Activity {
     }
 
     private void renew() {
-        if (leftNanos() <= 0) {
+        if (!isAlive()) {
             // Also after a close() that had no memory or stack left to tell this thread.
             abort();
             return;
@@ -121,7 +118,7 @@ final class RenewedLease implements Lease, Activity {
             return;
         }
         synchronized (lock) {
-            if (leftNanos() > 0 && sentNanos - confirmedNanos > 0) {
+            if (isAlive() && sentNanos - confirmedNanos > 0) {
                 confirmedNanos = sentNanos;
             }
         }
@@ -138,19 +135,16 @@ final class RenewedLease implements Lease, Activity {
 
     @Override
     public long id() {
-        markUsed();
         return id;
     }
 
     @Override
     public boolean isAlive() {
-        markUsed();
         return leftNanos() > 0;
     }
 
     @Override
     public CompletableFuture<Void> lost() {
-        markUsed();
         return lost.newFuture();
     }
 
@@ -194,22 +188,6 @@ final class RenewedLease implements Lease, Activity {
             endActions.forEach(Runnable::run);
         }
         connection.forget(this);
-    }
-
-    /** Any thread. */
-    void markUsed() {
-        used = true;
-    }
-
-    /** The uses so far were the client's own. */
-    void markUnused() {
-        used = false;
-    }
-
-    void abortIfUnused() {
-        if (!used) {
-            abort();
-        }
     }
 
     void lose() {

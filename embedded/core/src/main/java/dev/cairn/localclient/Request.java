@@ -42,6 +42,7 @@ final class Request<T> implements Activity {
     private long dueNanos;
     private long bytes;
     private @Nullable Consumer<T> disposal;
+    private @Nullable Handover<T> handover;
 
     /**
      * Whether the outcome has found its caller. Writing it takes neither stack nor heap, so it works after any error.
@@ -141,7 +142,8 @@ final class Request<T> implements Activity {
         if (disposal == null) {
             outcome.whenComplete((result, failure) -> onDone.run());
         } else {
-            outcome = new TrackedFuture<>(onDone);
+            handover = new Handover<>(connection, disposal, onDone);
+            outcome = handover.future;
         }
         connection.open(this);
         connection.asyncCalls.incrementAndGet();
@@ -180,8 +182,9 @@ final class Request<T> implements Activity {
         Consumer<T> dispose = disposal;
         if (dispose == null) {
             settle(() -> outcome.complete(result));
-        } else if (outcome instanceof TrackedFuture<T> tracked) {
-            settle(() -> tracked.offer(result, connection.thread, () -> dispose.accept(result)));
+        } else if (handover != null) {
+            Handover<T> tracked = handover;
+            settle(() -> tracked.offer(result));
         } else {
             settle(() -> outcome.complete(result));
             checkReceipt(() -> dispose.accept(result));

@@ -21,7 +21,6 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     private final ItemSource<T> source;
     private final AtomicBoolean listening = new AtomicBoolean();
     private volatile boolean closed;
-    private volatile boolean polled;
 
     private final Deque<Poll> polls = new ArrayDeque<>(1);
     private @Nullable T ready;
@@ -76,12 +75,6 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
         connection.forget(this);
     }
 
-    void abortIfUnused() {
-        if (!polled && !listening.get()) {
-            abort();
-        }
-    }
-
     @Override
     public T take() throws InterruptedException {
         return poll(Caller.FOREVER).orElseThrow();
@@ -89,7 +82,6 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
 
     @Override
     public Optional<T> poll(Duration wait) throws InterruptedException {
-        polled = true;
         return new Request<>(connection, new Poll(wait), Caller.FOREVER).awaitInterruptibly();
     }
 

@@ -1,143 +1,137 @@
 package dev.cairn.localclient;
 
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The future of a lock, a lease or a watch, or a stage at any distance from it. Together they notice that the caller
- * has left without cancelling: a {@code get} has ended early, or a stage was completed from outside.
- *
- * <p>The result is then disposed of a while after the last stage has ended, unless somebody has taken it: by fetching
- * it, by adding a stage afterwards, or in {@code thenAccept}. Other stages only pass it on. Thread-safe.
- */
+/** The future of a {@link Handover}, or a stage at any distance from it. Reports what its caller does. Thread-safe. */
 final class TrackedFuture<T> extends CompletableFuture<T> {
-    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private final Handover<?> handover;
 
-    /** What a future shares with its stages. */
-    private static final class Interest {
-        /** Those that have not ended before the result. */
-        final Set<CompletableFuture<?>> stages = ConcurrentHashMap.newKeySet();
+    /** Null unless this is a stage. */
+    private final @Nullable TrackedFuture<?> source;
 
-        volatile boolean arrived;
-        volatile boolean left;
-        volatile boolean taken;
+    private final AtomicInteger trackedDependents = new AtomicInteger();
 
-        void dropEndedStages() {
-            if (stages.removeIf(stage -> stage.isDone() && !arrived)) {
-                left = true;
+    /** Whether this stage ends a chain by taking its value. Other stages pass it on to a caller, who may have left. */
+    private volatile boolean accepts;
+
+    TrackedFuture(Handover<?> handover, @Nullable TrackedFuture<?> source) {
+        this.handover = handover;
+        this.source = source;
+    }
+
+    boolean hasEnded() {
+        return super.isDone();
+    }
+
+    /** Whether a result that is delivered now would not reach this stage. */
+    boolean isCutOff() {
+        for (TrackedFuture<?> stage = this; stage != null; stage = stage.source) {
+            if (stage.hasEnded()) {
+                return true;
             }
         }
-
-        boolean isIdle() {
-            return stages.stream().allMatch(CompletableFuture::isDone);
-        }
+        return false;
     }
 
-    private final Interest interest;
-
-    TrackedFuture(Runnable onDone) {
-        this(new Interest());
-        interest.stages.remove(whenComplete((result, failure) -> onDone.run()));
-    }
-
-    private TrackedFuture(Interest interest) {
-        this.interest = interest;
-        interest.stages.add(this);
-    }
-
-    /** Completes the future on this thread. The disposal runs on the client thread. */
-    void offer(T result, ClientThread thread, Runnable disposal) {
-        interest.dropEndedStages();
-        interest.arrived = true;
-        // A late complete() would help to run the stages, which may block.
-        if (isDone() || !complete(result)) {
-            thread.execute(disposal);
-        } else {
-            thread.execute(() -> awaitTaker(thread, disposal));
-        }
-    }
-
-    private void awaitTaker(ClientThread thread, Runnable disposal) {
-        if (interest.taken) {
-            return;
-        }
-        boolean idle = interest.isIdle();
-        thread.newTimer(() -> {
-                    if (!interest.left || interest.taken) {
-                        return;
-                    }
-                    if (idle) {
-                        disposal.run();
-                    } else {
-                        awaitTaker(thread, disposal);
-                    }
-                })
-                .set(GRACE_NANOS);
-    }
-
-    private void take() {
-        if (interest.arrived && interest.stages.contains(this)) {
-            interest.taken = true;
-        }
+    /** The untracked dependents are threads that wait, and futures that wrap this one. */
+    boolean isAwaited() {
+        return accepts || getNumberOfDependents() > trackedDependents.get();
     }
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        if (isDone()) {
-            take();
+        if (isCutOff()) {
             return new CompletableFuture<>();
         }
-        interest.dropEndedStages();
-        return new TrackedFuture<>(interest);
+        TrackedFuture<U> stage = new TrackedFuture<>(handover, this);
+        trackedDependents.incrementAndGet();
+        handover.add(stage);
+        return stage;
     }
 
     @Override
     public CompletableFuture<Void> thenAccept(Consumer<? super T> action) {
-        return super.thenAccept(taking(action));
+        return accepting(super.thenAccept(action));
     }
 
     @Override
     public CompletableFuture<Void> thenAcceptAsync(Consumer<? super T> action) {
-        return super.thenAcceptAsync(taking(action));
+        return accepting(super.thenAcceptAsync(action));
     }
 
     @Override
     public CompletableFuture<Void> thenAcceptAsync(Consumer<? super T> action, Executor executor) {
-        return super.thenAcceptAsync(taking(action), executor);
+        return accepting(super.thenAcceptAsync(action, executor));
     }
 
-    private Consumer<T> taking(Consumer<? super T> action) {
-        Consumer<T> taking = result -> take();
-        return taking.andThen(action);
+    private static CompletableFuture<Void> accepting(CompletableFuture<Void> stage) {
+        if (stage instanceof TrackedFuture<Void> tracked) {
+            tracked.accepts = true;
+        }
+        return stage;
+    }
+
+    /** Also true for a withheld result, because {@link #join} fetches that at once. */
+    @Override
+    public boolean isDone() {
+        if (source == null) {
+            return hasEnded() || handover.hasArrived();
+        }
+        if (!isCutOff()) {
+            handover.polled();
+        }
+        return hasEnded();
     }
 
     @Override
     public T get() throws InterruptedException, ExecutionException {
+        claim();
         try {
-            return fetched(super.get());
-        } finally {
-            interest.left = true;
+            return super.get();
+        } catch (InterruptedException e) {
+            return leaveOrFetch(e);
         }
     }
 
     @Override
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        claim();
         try {
-            return fetched(super.get(timeout, unit));
-        } finally {
-            interest.left = true;
+            return super.get(timeout, unit);
+        } catch (InterruptedException e) {
+            return leaveOrFetch(e);
+        } catch (TimeoutException e) {
+            return leaveOrFetch(e);
+        }
+    }
+
+    /** A result that is already on its way would have no owner. A stage cannot wait for it, because it may be slow. */
+    private <E extends Exception> T leaveOrFetch(E reason) throws E, ExecutionException {
+        if (handover.leave() || source != null) {
+            throw reason;
+        }
+        if (reason instanceof InterruptedException) {
+            Thread.currentThread().interrupt();
+        }
+        try {
+            return super.join();
+        } catch (CompletionException e) {
+            throw new ExecutionException(e.getCause());
         }
     }
 
     @Override
     public T join() {
-        return fetched(super.join());
+        claim();
+        return super.join();
     }
 
     @Override
@@ -153,8 +147,9 @@ final class TrackedFuture<T> extends CompletableFuture<T> {
         return join();
     }
 
-    private T fetched(T result) {
-        take();
-        return result;
+    private void claim() {
+        if (!isCutOff()) {
+            handover.claim();
+        }
     }
 }

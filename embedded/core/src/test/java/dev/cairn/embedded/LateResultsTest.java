@@ -6,27 +6,24 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.client.EtcdClient;
-import dev.cairn.client.Event;
-import dev.cairn.client.KeyRange;
-import dev.cairn.client.Lease;
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
-import dev.cairn.client.Watch;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Locks, leases and watches that arrive after their caller's own time limit. */
+/** Locks that arrive after their caller's own time limit. */
 @Tag("slow")
 @Timeout(60)
 class LateResultsTest {
@@ -51,62 +48,75 @@ class LateResultsTest {
         return future;
     }
 
-    @Test
-    void shouldReleaseOnlyThoseLocksThatNobodyHasTaken() throws Exception {
-        queue("/kept/ignored");
-        CompletableFuture<Lock> fetched = timeOut(queue("/kept/fetched"));
-        CompletableFuture<?> fetchedFromStage = timeOut(queue("/kept/stage").thenApply(List::of));
-        timeOut(queue("/kept/accepted").copy().thenAccept(new AtomicReference<>()::set));
-        timeOut(queue("/kept/used")).whenComplete((lock, failure) -> lock.lost());
-        timeOut(queue("/kept/working").thenCompose(lock -> new CompletableFuture<>()));
-        int kept = holders.size();
-        holders.forEach(Lock::close);
-        fetched.get();
-        fetchedFromStage.get();
-
-        timeOut(queue("/left/get"));
-        timeOut(queue("/left/logged")).whenComplete((lock, failure) -> lock.key());
-        timeOut(queue("/left/counted")).thenRun(() -> {});
-        timeOut(queue("/left/wrapped").thenApply(List::of));
-        queue("/left/stage").thenAccept(Lock::close).cancel(false);
-        CompletableFuture<Lock> distant = queue("/left/distant").copy().copy();
-        distant.exceptionally(timeout -> null).thenAccept(nothing -> {});
-        distant.completeExceptionally(new TimeoutException());
-        holders.forEach(Lock::close);
-
-        await().atMost(Duration.ofSeconds(20))
+    private void awaitEmpty(String prefix) {
+        await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() ->
-                        assertThat(client.get(Query.prefix("/left/")).toMap()).isEmpty());
-        assertThat(client.get(Query.prefix("/kept/")).toMap()).hasSize(kept);
+                        assertThat(client.get(Query.prefix(prefix)).toMap()).isEmpty());
     }
 
     @Test
-    void shouldCloseOnlyThoseLeasesAndWatchesThatNobodyUses() throws Exception {
-        CompletableFuture<Lease> lease = new CompletableFuture<>();
-        CompletableFuture<Watch<List<Event>>> watch = new CompletableFuture<>();
-        etcd.member(0).pause();
-        timeOut(client.async().lease().thenApply(lease::complete));
-        timeOut(client.async().watch(KeyRange.key("k")).thenApply(watch::complete));
-        etcd.member(0).resume();
-        client.put("/used", "", lease.get());
-        watch.get().forEach(events -> {});
+    void shouldReleaseOnlyThoseLocksThatNobodyWaitsForOrHasSeen() throws Exception {
+        Queue<Lock> seen = new ConcurrentLinkedQueue<>();
+        CompletableFuture<String> other = CompletableFuture.completedFuture("");
+        queue("/kept/ignored");
+        CompletableFuture<Lock> fetched = timeOut(queue("/kept/fetched"));
+        CompletableFuture<?> polledStage = timeOut(queue("/kept/stage").thenApply(List::of));
+        timeOut(queue("/kept/accepted").copy().thenAccept(seen::add));
+        timeOut(queue("/kept/resumed")).thenApply(seen::add);
+        other.thenAcceptBoth(timeOut(queue("/kept/wrapped")), (text, lock) -> seen.add(lock));
+        int kept = holders.size();
+        holders.forEach(Lock::close);
+        await().until(fetched::isDone);
+        seen.add(fetched.get(0, TimeUnit.SECONDS));
+        await().until(polledStage::isDone);
 
-        CompletableFuture<Lease> unusedLease = new CompletableFuture<>();
-        CompletableFuture<Watch<List<Event>>> unusedWatch = new CompletableFuture<>();
-        etcd.member(0).pause();
-        timeOut(client.async().lease().thenApply(unusedLease::complete));
-        timeOut(client.async().watch(KeyRange.key("k")).thenApply(unusedWatch::complete));
-        etcd.member(0).resume();
+        timeOut(queue("/left/get"));
+        CompletableFuture<Lock> observed = queue("/left/observed");
+        CompletableFuture<?> observer = observed.thenApply(seen::add);
+        timeOut(observed);
+        timeOut(queue("/left/mapped").thenApply(List::of));
+        queue("/left/stage").thenAccept(Lock::close).cancel(false);
+        queue("/left/guarded")
+                .whenComplete((lock, failure) -> lock.held())
+                .thenAccept(Lock::close)
+                .cancel(false);
+        CompletableFuture<Lock> distant = queue("/left/distant").copy().copy();
+        distant.exceptionallyCompose(timeout -> new CompletableFuture<>()).thenAccept(seen::add);
+        distant.completeExceptionally(new TimeoutException());
+        holders.forEach(Lock::close);
 
-        unusedWatch.get().ended().get(20, TimeUnit.SECONDS);
-        try (TestClient other = new TestClient(etcd.member(0))) {
-            await().until(() -> LeaseGrpc.newBlockingStub(other.channel())
-                            .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
-                            .getLeasesCount()
-                    == 1);
+        awaitEmpty("/left/");
+        assertThat(client.get(Query.prefix("/kept/")).toMap()).hasSize(kept);
+        assertThat(seen).hasSize(4).allMatch(Lock::isHeld);
+        assertThatThrownBy(observer::get).cause().hasFieldOrPropertyWithValue("reason", Reason.UNAVAILABLE);
+    }
+
+    @Test
+    void shouldEndAResultThatWaitsForItsCallerOnCancellationAndOnClose() throws Exception {
+        CompletableFuture<Lock> cancelled = timeOut(queue("/cancelled"));
+        CompletableFuture<Lock> closed = timeOut(queue("/closed"));
+        holders.forEach(Lock::close);
+        await().until(() -> cancelled.isDone() && closed.isDone());
+        cancelled.cancel(false);
+        awaitEmpty("/cancelled/");
+        etcd.close();
+        assertThatThrownBy(closed::get).hasCauseInstanceOf(EtcdException.class);
+    }
+
+    @Test
+    void shouldLeaveNoLockWhenTimeoutsRaceWithTheirResults() throws Exception {
+        long nanos = 1_000_000;
+        for (int i = 0; i < 200; i++) {
+            try {
+                client.async()
+                        .lock("/race/" + i)
+                        .get(nanos, TimeUnit.NANOSECONDS)
+                        .close();
+                nanos -= nanos / 8;
+            } catch (TimeoutException e) {
+                nanos += nanos / 8;
+            }
         }
-        assertThat(unusedLease.get().isAlive()).isFalse();
-        assertThat(lease.get().isAlive()).isTrue();
-        assertThat(watch.get().ended()).isNotDone();
+        awaitEmpty("/race/");
     }
 }
