@@ -33,10 +33,10 @@ final class LogQueue {
 
     void add(Runnable line) {
         synchronized (lock) {
-            if (dropped > 0 || lines.size() == LINES_MAX) {
-                dropped++;
-            } else {
+            if (hasRoom()) {
                 lines.add(line);
+            } else {
+                dropped++;
             }
             if (writer == null || !writer.isAlive()) {
                 flushing = false;
@@ -45,6 +45,19 @@ final class LogQueue {
             }
             lock.notifyAll();
         }
+    }
+
+    /** Queues a task that is no line, unless it waits already or there is no room. */
+    void addIfAbsent(Runnable task) {
+        synchronized (lock) {
+            if (hasRoom() && !lines.contains(task)) {
+                add(task);
+            }
+        }
+    }
+
+    private boolean hasRoom() {
+        return dropped == 0 && lines.size() < LINES_MAX;
     }
 
     /** Waits this long for the lines and for the end of the thread. */

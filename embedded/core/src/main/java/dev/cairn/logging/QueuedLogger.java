@@ -2,6 +2,7 @@ package dev.cairn.logging;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.Marker;
@@ -15,16 +16,41 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Formats a line on the calling thread, and queues it for a logger of the application. Warnings and errors repeat their
- * key-value pairs in their messages, because most log patterns omit the pairs, and with them the reason. Thread-safe.
+ * key-value pairs in their messages, because most log patterns omit the pairs, and with them the reason.
+ *
+ * <p>Even a test of the level runs the application's filters, so that too is left to the queue's thread. Lines from INFO
+ * up are always queued. For lower levels the last answer counts, which is renewed every second of use. Thread-safe.
  */
 final class QueuedLogger extends LegacyAbstractLogger implements LoggingEventAware {
+    private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final Logger target;
     private final LogQueue queue;
+    private final Runnable refresh = this::readLevel;
+    private volatile Level lowest = Level.INFO;
+    private volatile long refreshedNanos;
 
     QueuedLogger(Logger target, LogQueue queue) {
         this.name = target.getName();
         this.target = target;
         this.queue = queue;
+        refreshLevel();
+    }
+
+    private void refreshLevel() {
+        refreshedNanos = System.nanoTime();
+        queue.addIfAbsent(refresh);
+    }
+
+    private void readLevel() {
+        lowest = target.isTraceEnabled() ? Level.TRACE : target.isDebugEnabled() ? Level.DEBUG : Level.INFO;
+    }
+
+    private boolean wasEnabled(Level level) {
+        if (System.nanoTime() - refreshedNanos > REFRESH_NANOS) {
+            refreshLevel();
+        }
+        return level.toInt() >= lowest.toInt();
     }
 
     @Override
@@ -72,26 +98,26 @@ final class QueuedLogger extends LegacyAbstractLogger implements LoggingEventAwa
 
     @Override
     public boolean isTraceEnabled() {
-        return target.isTraceEnabled();
+        return wasEnabled(Level.TRACE);
     }
 
     @Override
     public boolean isDebugEnabled() {
-        return target.isDebugEnabled();
+        return wasEnabled(Level.DEBUG);
     }
 
     @Override
     public boolean isInfoEnabled() {
-        return target.isInfoEnabled();
+        return true;
     }
 
     @Override
     public boolean isWarnEnabled() {
-        return target.isWarnEnabled();
+        return true;
     }
 
     @Override
     public boolean isErrorEnabled() {
-        return target.isErrorEnabled();
+        return true;
     }
 }

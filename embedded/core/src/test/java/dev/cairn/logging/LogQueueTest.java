@@ -2,14 +2,22 @@ package dev.cairn.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.Logger;
+import org.slf4j.event.SubstituteLoggingEvent;
+import org.slf4j.helpers.SubstituteLogger;
 
 @Timeout(60)
 class LogQueueTest {
@@ -48,5 +56,26 @@ class LogQueueTest {
         queue.flush(LIMIT);
 
         assertThat(written).containsExactly("interrupted: false", "later");
+    }
+
+    @Test
+    void shouldAskTheApplicationsLoggerOnlyOnItsOwnThread() {
+        Set<String> askers = ConcurrentHashMap.newKeySet();
+        Queue<SubstituteLoggingEvent> events = new ConcurrentLinkedQueue<>();
+        Logger recorder = new SubstituteLogger("test", events, false);
+        Logger target = Reflection.newProxy(Logger.class, (proxy, method, arguments) -> {
+            if (!method.getName().equals("getName")) {
+                askers.add(Thread.currentThread().getName());
+            }
+            return method.invoke(recorder, arguments);
+        });
+        Logger logger = new QueuedLogger(target, queue);
+        logger.warn("line {}", 1);
+        queue.flush(LIMIT);
+        logger.atDebug().addKeyValue("key", 2).log("line");
+        queue.flush(LIMIT);
+
+        assertThat(events).map(SubstituteLoggingEvent::getMessage).containsExactly("line 1", "key=2 line");
+        assertThat(askers).containsExactly("etcd-log-out");
     }
 }
