@@ -22,7 +22,9 @@ import dev.cairn.localclient.LocalClient;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -206,5 +208,24 @@ class CallbacksTest {
         } finally {
             connection.close(Duration.ZERO);
         }
+    }
+
+    @Test
+    void shouldNotInheritTheThreadLocalsOfTheApplication() throws Exception {
+        Set<String> copiers = ConcurrentHashMap.newKeySet();
+        ThreadLocal<String> context = new InheritableThreadLocal<>() {
+            @Override
+            protected String childValue(String value) {
+                copiers.add(Thread.currentThread().getName());
+                return value;
+            }
+        };
+        context.set("request");
+        try (EmbeddedEtcd started = EmbeddedEtcd.start()) {
+            started.client().async().put("k", "v").get();
+        } finally {
+            context.remove();
+        }
+        assertThat(copiers).noneMatch(name -> name.startsWith("etcd-"));
     }
 }

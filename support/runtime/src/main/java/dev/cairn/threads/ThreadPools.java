@@ -36,8 +36,9 @@ public final class ThreadPools {
         return pool;
     }
 
+    /** It inherits no thread-locals, because copying them runs code of an embedding application. */
     static Thread daemon(String name, Runnable task) {
-        Thread thread = new Thread(task, name) {
+        Thread thread = new Thread(null, task, name, 0, false) {
             @Override
             public synchronized void start() {
                 try {
@@ -49,6 +50,7 @@ public final class ThreadPools {
                 }
             }
         };
+        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
         thread.setDaemon(true);
         return thread;
     }
