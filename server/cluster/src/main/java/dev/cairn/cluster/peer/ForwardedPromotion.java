@@ -6,7 +6,6 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.EtcdError;
-import dev.cairn.testing.history.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
