@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * writer of the backend.
  *
  * <p>Only values that compress are sampled, so encrypted ones cause no training. At first each of them is a sample.
- * After each training fewer are, down to one of {@value #SAMPLING_INTERVAL_MAX}: one training for about 700 MB.
+ * After each training fewer are, down to one of {@value #SAMPLING_INTERVAL_MAX}: one training for about 700 MB. A
+ * store that comes with a dictionary starts there.
  */
 public final class RevisionWriter implements AutoCloseable {
     /** Odd, so that two kinds of values that alternate are both sampled. */
@@ -50,6 +51,11 @@ public final class RevisionWriter implements AutoCloseable {
     /** Starts the writes of one transaction. */
     public Batch begin(WriteTxn txn) {
         DictionaryTable dictionaries = DictionaryTable.read(txn);
+        if (dictionaries.current() != Dictionary.NONE.id()
+                && dictionaries.current() != compressor.dictionary().id()) {
+            // The store was opened or received with a dictionary. Training would slow a member that is catching up.
+            samplingInterval = SAMPLING_INTERVAL_MAX;
+        }
         if (pending != null && !dictionaries.isFull()) {
             dictionaries.select(txn, pending);
         }

@@ -157,6 +157,16 @@ class CompressedStoreTest {
     }
 
     @Test
+    void shouldNotRetrainSoonAfterARestart() throws KvException {
+        putAll(1);
+        long first = dictionary();
+        reopen();
+        putAll(2);
+        putAll(2);
+        assertThat(dictionary()).isNotZero().isEqualTo(first);
+    }
+
+    @Test
     void shouldRetrainWhenValuesChangeAndDeleteTheUnusedDictionary() throws KvException {
         putAll(1);
         long first = dictionary();
