@@ -223,6 +223,12 @@ public final class RequestAuthorizer {
         if (snapshot.refusalUnlessRoot(who) == null) {
             return null;
         }
+        // Listing the keys reads the store. The bounds only permit what each key would, so all members decide alike.
+        KeyRange bounds = leaseKeys.keyBounds(lease);
+        if (bounds != null
+                && (write ? snapshot.refusalToWrite(who, bounds) : snapshot.refusalToRead(who, bounds)) == null) {
+            return null;
+        }
         List<ByteString> keys = leaseKeys.attachedKeys(lease);
         return keys == null ? AuthError.LEASE_KEYS_UNKNOWN : each(snapshot, who, keys, write);
     }

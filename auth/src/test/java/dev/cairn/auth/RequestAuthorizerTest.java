@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
@@ -51,10 +52,18 @@ class RequestAuthorizerTest {
 
     private final Map<Long, List<ByteString>> leases = new TreeMap<>();
     private boolean attaching;
+    private @Nullable KeyRange bounds;
+    private int listings;
     private final LeaseKeys leaseKeys = new LeaseKeys() {
         @Override
         public @Nullable List<ByteString> attachedKeys(long lease) {
+            listings++;
             return attaching ? null : leases.getOrDefault(lease, List.of());
+        }
+
+        @Override
+        public @Nullable KeyRange keyBounds(long lease) {
+            return bounds;
         }
 
         @Override
@@ -220,6 +229,17 @@ class RequestAuthorizerTest {
         assertDelete(DENIED, delete("d", "", false));
         assertDelete(DENIED, delete("m", "n", true));
         assertDelete(null, delete("m", "n", false));
+    }
+
+    @Test
+    void shouldListTheKeysOfALeaseOnlyIfItsBoundsAreNotPermitted() {
+        bounds = KeyRange.of(bytes("b1"), bytes("c"));
+        assertPut(null, put("b", 61, false));
+        assertThat(listings).isZero();
+
+        bounds = KeyRange.of(bytes("b1"), bytes("e"));
+        assertPut(null, put("b", 61, false));
+        assertPut(DENIED, put("b", 62, false));
     }
 
     private void assertPut(@Nullable AuthError expected, PutRequest put) {

@@ -1,6 +1,7 @@
 package dev.cairn.lease;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.LeasedKey;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
@@ -155,6 +156,11 @@ final class Lease {
         }
         keys = null;
         return true;
+    }
+
+    @Nullable
+    KeyRange keyBounds() {
+        return keys instanceof LeaseKeySet several ? several.bounds() : null;
     }
 
     LeaseKeySet.Snapshot keys() {

@@ -1,6 +1,7 @@
 package dev.cairn.lease;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.Revision;
 import java.util.ArrayList;
@@ -20,11 +21,18 @@ final class LeaseKeySet {
     /** A key with a longer record is also held as it is, because a read verifies the checksum of the whole record. */
     private static final int KEY_VALUE_BYTES_MAX = 4096;
 
+    /** The bounds may outlive their keys, and the limit of the heap does not count them. */
+    private static final int BOUND_BYTES_MAX = 128;
+
     private final Object lock = new Object();
     private final Set<ByteString> direct = new HashSet<>(4);
 
     /** Null while it would be empty. */
     private @Nullable RevisionSet revisions;
+
+    // Of the prefixes of all keys that were ever added.
+    private ByteString lowest;
+    private ByteString highest;
 
     /** The content at one moment, in no particular order. */
     record Snapshot(List<ByteString> keys, List<Revision> revisions) {
@@ -33,6 +41,12 @@ final class LeaseKeySet {
 
     LeaseKeySet(ByteString first) {
         direct.add(first);
+        lowest = prefixOf(first);
+        highest = lowest;
+    }
+
+    private static ByteString prefixOf(ByteString key) {
+        return key.size() <= BOUND_BYTES_MAX ? key : ByteString.copyFrom(key.asReadOnlyByteBuffer(), BOUND_BYTES_MAX);
     }
 
     /** Returns false if the set had this version already. */
@@ -40,6 +54,12 @@ final class LeaseKeySet {
         synchronized (lock) {
             if (direct.contains(added.key()) || (revisions != null && revisions.contains(added.revision()))) {
                 return false;
+            }
+            ByteString prefix = prefixOf(added.key());
+            if (KeyRange.KEY_ORDER.compare(prefix, lowest) < 0) {
+                lowest = prefix;
+            } else if (KeyRange.KEY_ORDER.compare(prefix, highest) > 0) {
+                highest = prefix;
             }
             int bytes = added.keyValueBytes();
             if (direct.size() < DIRECT_KEYS || bytes == 0 || bytes > KEY_VALUE_BYTES_MAX) {
@@ -81,6 +101,13 @@ final class LeaseKeySet {
     boolean isEmpty() {
         synchronized (lock) {
             return direct.isEmpty() && revisions == null;
+        }
+    }
+
+    /** A range that contains all keys. It does not shrink when keys are removed. */
+    KeyRange bounds() {
+        synchronized (lock) {
+            return new KeyRange(lowest, KeyRange.ofPrefix(highest).end());
         }
     }
 

@@ -516,6 +516,14 @@ public final class Lessor implements LeaseAttachments {
         }
     }
 
+    /** A range that contains all keys of a lease, without reading the store; null if none is known. */
+    public @Nullable KeyRange keyBounds(long id) {
+        int phase = attaching.phase();
+        Lease lease = leases.get(id);
+        KeyRange bounds = lease == null ? null : lease.keyBounds();
+        return AttachmentProgress.isOver(phase) && attaching.phase() == phase ? bounds : null;
+    }
+
     /**
      * Calls back once when the store has attached all keys: at once if it already has, otherwise on the apply loop. The
      * callback must not block.

@@ -1,12 +1,15 @@
 package dev.cairn.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.StoreFailedException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
@@ -16,6 +19,7 @@ import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -80,6 +84,7 @@ class LessorWithStoreTest {
         put(0, 25_000, 1, 0);
         restart();
         assertThat(lessor.attachedKeys(1)).isNull();
+        assertThat(lessor.keyBounds(1)).isNull();
         Random random = new Random(1);
         do {
             for (int i = 0; i < 200; i++) {
@@ -127,6 +132,7 @@ class LessorWithStoreTest {
             store.replace(received).close();
         }
         assertThat(lessor.attachedKeys(1)).isNull();
+        assertThat(lessor.keyBounds(1)).isNull();
         lessor.restore();
         store.setLeases(lessor);
         assertThat(lessor.attachedKeys(1)).isEmpty();
@@ -140,6 +146,22 @@ class LessorWithStoreTest {
         }
         assertThat(lease.keys().keys()).hasSize(9).contains(key(0), key(100));
         assertThat(lease.keys().revisions()).hasSize(KEYS - 9);
+    }
+
+    @Test
+    void shouldBoundLongKeysByTheirPrefix() {
+        ByteString prefix = ByteString.copyFromUtf8("p".repeat(128));
+        lessor.attach(1, LeasedKey.of(prefix.concat(key(1))));
+        lessor.attach(1, LeasedKey.of(prefix.concat(key(2))));
+        assertThat(lessor.keyBounds(1)).isEqualTo(KeyRange.ofPrefix(prefix));
+    }
+
+    @Test
+    void shouldFailTheStoreWhenTheRecordOfAKeyIsMissing() throws Exception {
+        put(0, KEYS, 1, 0);
+        lessor.attach(1, new LeasedKey(key(KEYS), new Revision(1, 0), 100));
+        assertThatThrownBy(() -> lessor.attachedKeys(1)).isInstanceOf(DamagedStoreException.class);
+        assertThatThrownBy(() -> put(0, 1, 0, 0)).isInstanceOf(StoreFailedException.class);
     }
 
     private static Lessor restore(MvccStore store) {
@@ -196,6 +218,9 @@ class LessorWithStoreTest {
         for (long lease = 1; lease <= LEASES; lease++) {
             List<ByteString> keys = keysOf(lease);
             assertThat(lessor.attachedKeys(lease)).isEqualTo(keys);
+            if (keys.size() > 1) {
+                assertThat(keys).allMatch(Objects.requireNonNull(lessor.keyBounds(lease))::contains);
+            }
             bytes += 128 + keys.size() * (96L + key(0).size());
         }
         assertThat(lessor.heapBytes()).isEqualTo(bytes);

@@ -13,6 +13,7 @@ import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.apply.AuthApplier;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.store.MvccStore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,11 @@ public final class AccessControl {
             public @Nullable List<ByteString> attachedKeys(long lease) {
                 before.run();
                 return lessor.attachedKeys(lease);
+            }
+
+            @Override
+            public @Nullable KeyRange keyBounds(long lease) {
+                return lessor.keyBounds(lease);
             }
 
             @Override
