@@ -19,6 +19,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>No seed is known in advance, so the test does not depend on the order of events.
  * {@code -Dcairn.bug=<name> -Dcairn.seed=<seed>} repeats a single run.
  */
+@Tag("long")
+@Tag("simulation")
 class PlantedBugsTest {
     private static final int SEEDS_MAX = 500;
 
@@ -31,8 +33,6 @@ class PlantedBugsTest {
     /** Each needs a certain pair of mishaps, and so many seeds. */
     @ParameterizedTest
     @MethodSource("ofMishaps")
-    @Tag("long")
-    @Tag("simulation")
     void shouldFindTheBugByTheRunWithoutTheFlag(PlantedBugs planted) {
         search(planted);
     }
