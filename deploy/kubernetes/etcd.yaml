@@ -179,7 +179,8 @@ spec:
             failureThreshold: 3
           resources:
             requests:
-              cpu: 100m
+              # A start on a busy node gets only this share; see docs/sizing.md#cpu-limits.
+              cpu: 250m
               memory: 512Mi
             limits:
               memory: 2Gi
