@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
  * soon as it returns. So guard writes to etcd with {@link #held}, and writes elsewhere with the {@link #fencingToken}.
  */
 public interface Lock extends AutoCloseable {
-    /** The key that stands for this holder. Do not write it: without its lease, it would stay for ever. */
+    /** The key that stands for this holder. Do not write it: without its lease, it would outlive a crash. */
     String key();
 
     /** A number that is greater for each later holder of the lock. A resource refuses tokens below the highest seen. */

@@ -76,7 +76,7 @@ final class Commit extends Operation<TxnResult> {
     private void committed(TxnResult result) {
         (result.succeeded() ? txn.success() : txn.failure())
                 .forEach(ran -> ttlOf(ran).ifPresent(leases::remove));
-        leases.values().forEach(unused -> caller.connection().revocations.revoke(caller, unused, () -> {}));
+        leases.values().forEach(unused -> caller.connection().revocations.revoke(caller, unused, null, () -> {}));
         succeed(result);
     }
 }

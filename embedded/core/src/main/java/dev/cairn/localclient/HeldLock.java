@@ -3,8 +3,11 @@ package dev.cairn.localclient;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.Leadership;
 import dev.cairn.client.Op;
+import dev.cairn.client.Page;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.util.concurrent.CompletableFuture;
 
 /** The key of a contender and its lease. The application gets it once it is the oldest. Thread-safe. */
@@ -30,6 +33,7 @@ final class HeldLock implements Leadership {
                         .filter(found -> found.createRevision() == createRevision)
                         .isPresent());
         lease.atEnd(exists::close);
+        lease.afterRevocation(new KeyRemoval());
         awaitDeletion(exists);
     }
 
@@ -87,5 +91,25 @@ final class HeldLock implements Leadership {
     @Override
     public String toString() {
         return key + " with token " + createRevision;
+    }
+
+    /** A key that was written without its lease outlives the revocation. That is rare, so a local read comes first. */
+    private final class KeyRemoval extends Operation<Boolean> {
+        @Override
+        void begin() {
+            run(caller.range(Query.key(key).keysOnly().serializable()), this::deleteIfFound, this::fail);
+        }
+
+        private void deleteIfFound(Page page) {
+            if (page.first().isEmpty()) {
+                succeed(false);
+                return;
+            }
+            TxnRequest deletion = Messages.txn(Txn.when(held()).then(Op.delete(key)));
+            run(
+                    caller.repeatable(KVGrpc.getTxnMethod(), deletion),
+                    response -> succeed(response.getSucceeded()),
+                    this::fail);
+        }
     }
 }

@@ -72,4 +72,16 @@ abstract class Operation<T> {
             }
         };
     }
+
+    /** Runs the other operation after this one has succeeded or failed, and has the other's outcome. */
+    final <U> Operation<U> andFinally(Operation<U> last) {
+        Operation<T> first = this;
+        return new Operation<>() {
+            @Override
+            void begin() {
+                Consumer<Object> next = outcome -> run(last, this::succeed, this::fail);
+                run(first, next, next::accept);
+            }
+        };
+    }
 }

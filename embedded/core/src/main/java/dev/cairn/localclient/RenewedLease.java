@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A lease and its renewals. The methods of {@link Lease} and {@link #lose} are for any thread, the rest for the client
@@ -38,6 +39,7 @@ final class RenewedLease implements Lease, Activity {
     private final Deque<Operation<?>> renewals = new ArrayDeque<>(RENEWALS_PER_TTL);
     private final List<Runnable> endActions = new ArrayList<>();
     private final Runnable ending = this::abort;
+    private @Nullable Operation<?> sequel;
     private boolean ended;
 
     private enum State {
@@ -153,6 +155,11 @@ final class RenewedLease implements Lease, Activity {
         endActions.add(action);
     }
 
+    /** {@link #close} waits for this operation too. */
+    void afterRevocation(Operation<?> operation) {
+        sequel = operation;
+    }
+
     boolean isLost() {
         synchronized (lock) {
             return state == State.LOST;
@@ -184,7 +191,7 @@ final class RenewedLease implements Lease, Activity {
             renewal.cancel();
             expiry.cancel();
             renewals.forEach(Operation::cancel);
-            connection.revocations.revoke(caller, id, revoked::countDown);
+            connection.revocations.revoke(caller, id, sequel, revoked::countDown);
             endActions.forEach(Runnable::run);
         }
         connection.forget(this);

@@ -264,4 +264,12 @@ class LocksTest {
                 .isSorted();
         awaitCount(client, "/lock/", 0);
     }
+
+    @Test
+    void shouldReleaseALockWhoseKeyWasWrittenWithoutItsLease() throws Exception {
+        try (Lock lock = client.lock("/lock")) {
+            client.put(lock.key(), "owner");
+        }
+        assertThat(client.get(Query.prefix("/lock/")).toMap()).isEmpty();
+    }
 }
