@@ -161,6 +161,10 @@ public final class Proposals implements Proposer {
     }
 
     private void take(Lane lane, List<ByteString> batch, int countMax, long bytesMax, long nowNanos) {
+        // Kept until the next tick, answered requests and their calls would be copied by each young collection.
+        while (!lane.taken.isEmpty() && isSettled(lane.taken.element())) {
+            lane.taken.remove();
+        }
         long bytes = 0;
         Proposal next;
         while (bytes < bytesMax && batch.size() < countMax && (next = lane.queue.poll()) != null) {
