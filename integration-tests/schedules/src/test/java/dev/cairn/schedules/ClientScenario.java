@@ -89,7 +89,8 @@ final class ClientScenario {
         connection.awaitThreads();
         schedule.awaitIdle();
         loop.shutdown();
-        assertThat(futures).as("futures").allMatch(CompletableFuture::isDone);
+        // All other threads are idle, so an incomplete future shows as a deadlock, as a blocked caller does.
+        futures.forEach(future -> future.handle((result, failure) -> true).join());
         assertThat(store.keys).as("keys left").isEmpty();
         assertThat(openTerms).as("terms without an end").hasValue(0);
         assertThat(revisions)
