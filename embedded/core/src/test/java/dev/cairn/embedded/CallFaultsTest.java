@@ -67,9 +67,12 @@ class CallFaultsTest {
         assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThanOrEqualTo(delay);
 
         etcd.delayNext("Put", Duration.ofHours(1));
-        CompletableFuture<Long> held = etcd.client().async().put("k", "never");
+        // Calls in flight together have no order, so either can be the delayed one.
+        CompletableFuture<Long> one = etcd.client().async().put("k", "one");
+        CompletableFuture<Long> other = etcd.client().async().put("k", "other");
+        CompletableFuture.anyOf(one, other).get();
         client.put("k", "overtaking");
-        assertThat(held).isNotDone();
+        assertThat(List.of(one.isDone(), other.isDone())).containsExactlyInAnyOrder(true, false);
     }
 
     @Test
