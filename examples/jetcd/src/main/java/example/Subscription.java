@@ -25,7 +25,7 @@ public final class Subscription implements AutoCloseable {
     private final Thread thread;
 
     public Subscription(Client client, String prefix, Consumer<Map<String, String>> subscriber) {
-        thread = new Thread(() -> follow(client, prefix, subscriber), "subscription");
+        thread = new Thread(() -> watchPrefix(client, prefix, subscriber), "subscription");
         thread.start();
     }
 
@@ -37,7 +37,7 @@ public final class Subscription implements AutoCloseable {
         client.getKVClient().txn().Then(puts).commit().join();
     }
 
-    private static void follow(Client client, String prefix, Consumer<Map<String, String>> subscriber) {
+    private static void watchPrefix(Client client, String prefix, Consumer<Map<String, String>> subscriber) {
         try {
             while (true) {
                 try {
