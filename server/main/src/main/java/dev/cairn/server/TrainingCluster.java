@@ -1,7 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.config.CommandLine;
-import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.net.EventLoops;
@@ -17,7 +15,6 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -79,14 +76,13 @@ final class TrainingCluster {
             flags.add(prefix + "cert-file=" + files.certificate());
             flags.add(prefix + "key-file=" + files.key());
         }
-        FutureTask<ListeningMember> started = new FutureTask<>(() -> serve(flags, loops));
+        FutureTask<ListeningMember> started = new FutureTask<>(() -> serve(TrainingRun.configOf(flags), loops));
         new Thread(started).start();
         return started;
     }
 
     /** Starts a member, and returns when it serves clients. */
-    static ListeningMember serve(List<String> flags, EventLoops loops) throws Exception {
-        ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
+    static ListeningMember serve(ServerConfig config, EventLoops loops) throws Exception {
         MemberHost host = MemberHost.ofProcess(config, loops, TrainingRun::fail);
         ListeningMember member = ListeningMember.start(config, new Metrics(), host);
         member.servePeers();

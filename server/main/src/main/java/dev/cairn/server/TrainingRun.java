@@ -61,8 +61,8 @@ public final class TrainingRun {
                 "--listen-peer-urls=" + peerUrl,
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=training=" + peerUrl);
-        ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
-        TrainingCluster.serve(flags, loops).stop();
+        ServerConfig config = configOf(flags);
+        TrainingCluster.serve(config, loops).stop();
         new Thread(new FutureTask<>(() -> {
                     Main.main(flags.toArray(String[]::new));
                     return null;
@@ -73,6 +73,10 @@ public final class TrainingRun {
             ClassCacheWarmup.call(
                     addresses.get(i), config.listenClientUrls().get(i).tls());
         }
+    }
+
+    static ServerConfig configOf(List<String> flags) {
+        return ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
     }
 
     /** Exits at once, because the threads of the members would keep the process running. */
