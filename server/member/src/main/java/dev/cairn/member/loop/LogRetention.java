@@ -18,7 +18,10 @@ import java.util.function.Supplier;
  *   <li>on the leader, those that a slow or stopped follower lacks. They are the first to go at the limit.
  * </ul>
  *
- * <p>They are packed, so that they do not become garbage in the old generation of the heap.
+ * <p>If the rest still exceeds the limit, only the newest entries of the default setting stay, so that followers that
+ * keep up need no snapshot.
+ *
+ * <p>Entries are packed, so that they do not become garbage in the old generation of the heap.
  *
  * <p>Confined to the Raft loop.
  */
@@ -90,10 +93,15 @@ final class LogRetention {
         // The storage needs a snapshot at this index before it drops the entries.
         storage.createSnapshot(applied, members, ByteString.EMPTY);
         if (!alone) {
-            long dispensable = Math.min(beforeNewest(applied), pinned);
+            long beforeNewest = beforeNewest(applied);
+            long configured = retainedEntries > DEFAULT_RETAINED_ENTRIES ? applied - retainedEntries : beforeNewest;
+            long dispensable = Math.min(configured, pinned);
             storage.compact(Math.min(dispensable, slowest(applied)));
             if (bytes() > heap.queueBytesMax()) {
                 storage.compact(dispensable);
+            }
+            if (bytes() > limit) {
+                storage.compact(beforeNewest);
             }
         }
         if (alone || bytes() > limit) {
@@ -102,12 +110,10 @@ final class LogRetention {
         bytesAfterCompaction = alone ? 0 : bytes();
     }
 
-    /** The index before the newest entries, which every member keeps. */
+    /** The index before the entries that are dropped last: the newest ones, within the limits of the default. */
     private long beforeNewest(long applied) {
-        return applied
-                - (retainedEntries > DEFAULT_RETAINED_ENTRIES
-                        ? retainedEntries
-                        : storage.countNewest(applied, retainedEntries, heap.newestBytesMax(retainedEntries)));
+        long entries = Math.min(retainedEntries, DEFAULT_RETAINED_ENTRIES);
+        return applied - storage.countNewest(applied, entries, heap.newestBytesMax(entries));
     }
 
     /** The last index of the slowest follower that the log can still serve; at most the applied one. */

@@ -10,6 +10,8 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which entries a leader keeps for a follower that has stopped. */
 class LogRetentionTest {
@@ -17,6 +19,7 @@ class LogRetentionTest {
     private static final int RETAINED = 5000;
 
     private final MemoryRaftStorage storage = new MemoryRaftStorage();
+    private final LogPins pins = new LogPins();
     private long match = 100;
 
     private LogRetention retention(long retained) {
@@ -24,7 +27,7 @@ class LogRetentionTest {
                 storage,
                 retained,
                 MemberLoops.HEAP,
-                new LogPins(),
+                pins,
                 () -> List.of(
                         new PeerProgress(PeerProgress.State.PROBE, match, match + 1, false, true, false, 0, 0, false)));
     }
@@ -83,6 +86,31 @@ class LogRetentionTest {
         apply(retention(RETAINED + 1), 7000, 6000);
 
         assertThat(kept()).isGreaterThan(RETAINED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 12_000})
+    void shouldServeAFollowerThatIsOneEntryBehindIfAHigherSettingExceedsTheLimit(int entryBytes) {
+        LogRetention retention = retention(Integer.MAX_VALUE);
+        long entries = 2 * MemberLoops.HEAP.queueBytesMax() / (HeapShare.ENTRY_BYTES + entryBytes);
+        for (match = 0; match < entries; match++) {
+            apply(retention, 1, entryBytes);
+            assertThat(storage.firstIndex()).isLessThanOrEqualTo(match + 1);
+        }
+    }
+
+    @Test
+    void shouldGiveUpOnlyTheReceiverOfASnapshotAtTheLimit() {
+        LogRetention retention = retention(RETAINED);
+        pins.hold(0);
+        ByteString data = ByteString.copyFrom(new byte[12_000]);
+        for (match = 0; storage.firstIndex() == 1; match++) {
+            storage.append(List.of(new Entry(1, match + 1, EntryType.NORMAL, data)));
+            retention.onApplied(match + 1, MEMBERS, 0);
+            assertThat(retention.bytes()).isLessThanOrEqualTo(MemberLoops.HEAP.heldBytesMax());
+        }
+
+        assertThat(storage.bytes()).isBetween(15L << 20, 19L << 20);
     }
 
     @Test
