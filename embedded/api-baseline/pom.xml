@@ -12,7 +12,7 @@
 
   <artifactId>cairn-api-baseline</artifactId>
   <description>
-    The public Java API as stubs, with which japicmp compares the libraries. docs/java.md says how to change them.
+    The public Java API as stubs, with which japicmp compares the libraries. README.md says how to change them.
   </description>
 
   <properties>

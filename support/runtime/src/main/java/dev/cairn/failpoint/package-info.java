@@ -1,5 +1,5 @@
 /**
- * Fail points, at which tests make the server fail. There are etcd's 45 names with its terms, and its control by
+ * Fail points, at which tests make the server fail. There are etcd's 47 names with its terms, and its control by
  * environment and HTTP, so that etcd's own robustness tests can drive this server. {@code docs/fail-points.md}
  * describes their use.
  *
