@@ -20,7 +20,8 @@ public interface RevisionLog {
      * of encoded key-values.
      *
      * @return the first revision that was not read; {@code currentRevision() + 1} if there are no more events
-     * @throws KvException COMPACTED when {@code from} is below the compacted revision
+     * @throws KvException COMPACTED when {@code from} is below the compacted revision. Also within a revision, after
+     *     some events were passed on, if the store was replaced meanwhile; that revision may still exist
      */
     long read(long from, int maxEvents, long maxBytes, EventSink sink) throws KvException;
 

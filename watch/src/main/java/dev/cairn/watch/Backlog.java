@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * the budget: the only one with pending events, and only for the rest of one revision. Otherwise a revision larger than
  * the budget could never be sent. So a backlog holds at most its budget, or the budget and one revision of one watcher.
  * A watcher that reads the log does not exceed {@link #REVISION_BYTES_MAX} either: it gets a longer revision as a
- * {@link LongRevision}.
+ * {@link LongRevision}. That is appended regardless of the budget, in place of the events that it has just released.
  *
  * <p>While all streams together hold more than the hub's budget, one whose transport is not ready exceeds its own by
  * nothing.
@@ -306,21 +306,27 @@ final class Backlog {
     /** Appends the complete revision. The caller must then call {@link #advance}. */
     void readWhole(Watcher watcher, LongRevision whole) {
         synchronized (lock) {
-            watcher.longRevision = -1;
             if (watcher.state == State.LAGGING && whole.first() != null) {
-                append(watcher, new SharedEvent(whole.first(), whole));
+                add(watcher, new SharedEvent(whole.first(), whole));
             }
         }
     }
 
-    /** Every event below {@code next} was read for the watcher while the store was at {@code readAtRevision}. */
+    /**
+     * Every event below {@code next} was read for the watcher while the store was at {@code readAtRevision}. If a read
+     * has failed within revision {@code next}, its events are released.
+     */
     void advance(Watcher watcher, long next, long readAtRevision) {
         boolean run;
         synchronized (lock) {
             if (watcher.state != State.LAGGING) {
                 return;
             }
+            if (watcher.tailRevision == next) {
+                releaseTail(watcher);
+            }
             watcher.next = next;
+            watcher.longRevision = -1;
             watcher.readAtRevision = readAtRevision;
             enqueue(watcher);
             run = schedule();
@@ -636,11 +642,6 @@ final class Backlog {
             watcher.tailRevision = revision;
             watcher.tailEvents = 0;
         }
-        ArrayDeque<Slot> pending = watcher.pending;
-        if (pending == null) {
-            pending = new ArrayDeque<>(4);
-            watcher.pending = pending;
-        }
         boolean isAlone = references == watcher.tailEvents;
         boolean isLong = isAlone
                 && watcher.state == State.LAGGING
@@ -650,11 +651,20 @@ final class Backlog {
             watcher.longRevision = revision;
         }
         if (isLong || (isFullFor(watcher) && !isAlone) || wouldOverdraw(event)) {
-            for (; watcher.tailEvents > 0; watcher.tailEvents--) {
-                release(watcher, pending.removeLast());
-            }
+            releaseTail(watcher);
             watcher.next = revision;
             return false;
+        }
+        add(watcher, event);
+        return true;
+    }
+
+    /** Appends an event of the watcher's tail revision, whether or not there is room. */
+    private void add(Watcher watcher, SharedEvent event) {
+        ArrayDeque<Slot> pending = watcher.pending;
+        if (pending == null) {
+            pending = new ArrayDeque<>(4);
+            watcher.pending = pending;
         }
         Slot slot = lastSlot;
         if (slot == null || slot.event != event || slot.references == 0) {
@@ -668,7 +678,13 @@ final class Backlog {
         watcher.tailEvents++;
         watcher.pendingBytes += event.cost();
         pending.addLast(slot);
-        return true;
+    }
+
+    private void releaseTail(Watcher watcher) {
+        ArrayDeque<Slot> pending = watcher.pending;
+        for (; pending != null && watcher.tailEvents > 0; watcher.tailEvents--) {
+            release(watcher, pending.removeLast());
+        }
     }
 
     private boolean isFullFor(Watcher watcher) {
@@ -770,7 +786,8 @@ final class Backlog {
     }
 
     private boolean schedule() {
-        if (scheduled || blocked || closed || (queue.isEmpty() && !awaitsProgress && !resumeDue)) {
+        boolean isDue = !queue.isEmpty() || awaitsProgress || resumeDue || overdrawnBytes > 0;
+        if (scheduled || blocked || closed || !isDue) {
             return false;
         }
         scheduled = true;

@@ -115,6 +115,9 @@ final class CatchUp {
     /** The first revision of the current pass. Readers with a lower next revision take no part in it. */
     private long passFrom;
 
+    /** The revision of the last event of the current pass, or its first revision. All earlier ones are complete. */
+    private long passAt;
+
     /** @param wakeUp wakes the thread that calls {@link #doWork}; any thread runs it */
     CatchUp(
             RevisionLog log,
@@ -221,11 +224,11 @@ final class CatchUp {
     }
 
     /**
-     * Reads a range of revisions for all readers in it. Returns the revision after the range, or {@code from} if that
-     * was compacted in the meantime.
+     * Reads a range of revisions for all readers in it. Returns the first revision that was not read completely.
      */
     private long pass(long from) {
         passFrom = from;
+        passAt = from;
         long next;
         EventPublisher.Stretch recent = publisher.recentSince(from);
         if (recent != null) {
@@ -238,12 +241,14 @@ final class CatchUp {
                 if (e.reason() != KvException.Reason.COMPACTED) {
                     throw new IllegalStateException("cannot read revision " + from, e);
                 }
-                return from;
+                // Possibly within a revision. The next pass reads that again, or finds it compacted.
+                next = passAt;
             }
         }
         long readAtRevision = log.currentRevision();
-        // Nothing was read if the readers are past the newest revision, as after a long one. They still become LIVE.
-        NavigableMap<Long, List<Reader>> passed = readersByRevision.subMap(from, true, next, next == from);
+        // Readers at "next" took part if the read failed there, or if they are past the newest revision, as after a
+        // long one. Those still become LIVE.
+        NavigableMap<Long, List<Reader>> passed = readersByRevision.subMap(from, true, next, next == passAt);
         List<Reader> readers = new ArrayList<>();
         passed.values().forEach(readers::addAll);
         passed.clear();
@@ -273,6 +278,7 @@ final class CatchUp {
 
     private void append(SharedEvent event) {
         long revision = event.revision();
+        passAt = revision;
         index.forEachMatch(event.event().key(), reader -> {
             boolean joined = passFrom <= reader.next && reader.next <= revision;
             if (!joined || reader.stopped || !reader.watcher.wants(event)) {
@@ -303,10 +309,10 @@ final class CatchUp {
             LongRevision whole = LongRevision.measure(log, previousValues, watcher, revision);
             watcher.backlog.readWhole(watcher, whole);
             reader.next = revision + 1;
-            watcher.backlog.advance(watcher, reader.next, log.currentRevision());
         } catch (KvException e) {
-            // Compacted in the meantime: the next pass finds that this revision is compacted, and informs the client.
+            // The next pass reads the revision again, or finds it compacted and informs the client.
         }
+        watcher.backlog.advance(watcher, reader.next, log.currentRevision());
         return true;
     }
 

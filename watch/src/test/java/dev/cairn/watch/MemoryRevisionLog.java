@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,7 @@ final class MemoryRevisionLog implements RevisionLog {
     private long compacted = -1;
     private long reads;
     private volatile Runnable betweenEvents = () -> {};
+    private final AtomicLong eventsUntilFailure = new AtomicLong(-1);
 
     MemoryRevisionLog() {
         // Revision 0 does not exist, and a new store is at revision 1, which has no events.
@@ -117,6 +119,11 @@ final class MemoryRevisionLog implements RevisionLog {
         betweenEvents = task;
     }
 
+    /** Lets one read fail once this many more events were passed on, as when a snapshot replaces the store. */
+    void failAfter(long events) {
+        eventsUntilFailure.set(events);
+    }
+
     /** The number of calls of {@link #read}. */
     synchronized long reads() {
         return reads;
@@ -151,6 +158,9 @@ final class MemoryRevisionLog implements RevisionLog {
         }
         for (Event event : read) {
             betweenEvents.run();
+            if (eventsUntilFailure.getAndDecrement() == 0) {
+                throw new KvException(KvException.Reason.COMPACTED);
+            }
             sink.accept(event);
         }
         return next;

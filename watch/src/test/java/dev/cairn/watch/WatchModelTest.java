@@ -218,6 +218,7 @@ class WatchModelTest {
             } else if (dice < 95) {
                 if (random.nextInt(3) == 0) {
                     log.compact(log.currentRevision() - random.nextInt((int) Math.min(20, log.currentRevision())));
+                    log.failAfter(random.nextInt(20));
                 }
             } else if (dice < 97) {
                 for (int i = 0; i < random.nextInt(6); i++) {

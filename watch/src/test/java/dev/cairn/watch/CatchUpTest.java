@@ -1,0 +1,114 @@
+package dev.cairn.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.watch.MemoryRevisionLog.Change;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Two watchers of one stream read a revision that exceeds its budget. Each gets every event once, or is cancelled. */
+@Timeout(60)
+class CatchUpTest {
+    /** With this many events, a revision is a {@link LongRevision}. */
+    private static final int LONG = 25_000;
+
+    /** With this many, it only exceeds the budget of a stream. */
+    private static final int LARGE = 6000;
+
+    private final MemoryRevisionLog log = new MemoryRevisionLog();
+    private final ManualOutput output = new ManualOutput();
+    private final List<WatchResponse> responses = new ArrayList<>();
+
+    @ParameterizedTest
+    @CsvSource({"25000, 100", "25000, 6000", "25000, 25000", "6000, 25000"})
+    void shouldSendALongRevisionWhileAnotherWatcherFillsTheBudget(int first, int second) {
+        write(first, second);
+
+        catchUp();
+
+        assertThat(List.of(eventsOf(0), eventsOf(1))).containsExactly(first, second);
+    }
+
+    /** The read fails among the events of either watcher, and for the long revision also while it is measured. */
+    @ParameterizedTest
+    @CsvSource({"100, 50", "100, 3000", "6000, 3000", "6000, 9000", "25000, 28000", "25000, 40000"})
+    void shouldSendEachEventOnceIfAReadFailsWithinARevision(int first, int failAfter) {
+        write(first, LARGE);
+        log.failAfter(failAfter);
+
+        catchUp();
+
+        assertThat(List.of(eventsOf(0), eventsOf(1))).containsExactly(first, LARGE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, LARGE, LONG})
+    void shouldCancelWatchersWhoseRevisionIsCompactedWhileItIsRead(int first) {
+        write(first, LARGE);
+        log.write(List.of(Change.put("other", "value")));
+        log.betweenEvents(() -> log.compact(3));
+        log.failAfter(first + LARGE / 2);
+
+        catchUp();
+
+        assertThat(responses)
+                .filteredOn(response -> !response.getCreated())
+                .hasSize(2)
+                .allMatch(response -> response.getCompactRevision() == 3);
+    }
+
+    @Test
+    void shouldKeepTheCompleteRevisionsOfAReadThatFails() {
+        write(10, 10);
+        write(LARGE, 10);
+        log.failAfter(100);
+
+        catchUp();
+
+        assertThat(List.of(eventsOf(0), eventsOf(1))).containsExactly(10 + LARGE, 20);
+    }
+
+    /** Writes one revision with these numbers of events for the two watchers. */
+    private void write(int first, int second) {
+        List<Change> changes = new ArrayList<>();
+        for (int i = 0; i < first + second; i++) {
+            changes.add(Change.put((i < first ? "a/" : "b/") + i, "value"));
+        }
+        log.write(changes);
+    }
+
+    private void catchUp() {
+        WatchHub hub =
+                new WatchHub(log, WatchOptions.of(1, 1 << 20, 1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+        WatchStream stream = hub.open(output);
+        for (String prefix : List.of("a", "b")) {
+            stream.onRequest(WatchRequest.newBuilder()
+                    .setCreateRequest(WatchCreateRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8(prefix + "/"))
+                            .setRangeEnd(ByteString.copyFromUtf8(prefix + "0"))
+                            .setStartRevision(2))
+                    .build());
+        }
+        while (hub.doWork(0) > 0 || output.runTask()) {
+            responses.addAll(output.take());
+        }
+        assertThat(hub.slowWatchers()).isZero();
+        assertThat(hub.bytesPending()).isZero();
+    }
+
+    private int eventsOf(long watchId) {
+        return responses.stream()
+                .filter(response -> response.getWatchId() == watchId)
+                .mapToInt(WatchResponse::getEventsCount)
+                .sum();
+    }
+}
