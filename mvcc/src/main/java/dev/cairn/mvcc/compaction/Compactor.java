@@ -54,9 +54,10 @@ import org.jspecify.annotations.Nullable;
  * lock.
  *
  * <p><b>Digests.</b> Requests are processed one after the other, and each stores its digest. So the members of a
- * cluster return the same digest for a compacted revision, however far each of them has come. Only a compaction that is
- * resumed after a restart stores none: some of what it should hash may already be removed. (etcd stores none either
- * when the previous compaction was still running.) The unchanged part of a digest comes from a {@link HashCache}.
+ * cluster return the same digest for a compacted revision, however far each of them has come. A compaction that is
+ * resumed after a restart stores none: some of what it should hash may already be removed. Neither does one whose keys
+ * were created again after a later request ({@link KvHash#isReliable}). (etcd stores none when the previous compaction
+ * was still running.) The unchanged part of a digest comes from a {@link HashCache}.
  *
  * <p><b>Bound.</b> At most {@link #WAITING_MAX} requests wait. A further one is merged with the last, and the merged
  * request stores no digest.
@@ -268,7 +269,11 @@ public final class Compactor {
         try (ReadView view = state.stored()) {
             if (hash.step(view, (long) batchMax * HASHED_PER_REVISION_REMOVED)) {
                 Request request = current.request;
-                hashes.store(new KvHashes.Stored(request.revision(), request.from(), hash.value()));
+                if (hash.isReliable(state.compacted())) {
+                    hashes.store(new KvHashes.Stored(request.revision(), request.from(), hash.value()));
+                } else {
+                    dropHashCache();
+                }
                 current.hash = null;
             }
         }

@@ -47,6 +47,7 @@ public final class KvHash {
     private byte[] position = Layout.revisionKey(0, 0);
     private Phase phase = Phase.START;
     private boolean anythingKept;
+    private boolean sawRecreatedKey;
 
     /** The next segment of the cache. */
     private int segment;
@@ -217,7 +218,18 @@ public final class KvHash {
         if (KeyState.mainAt(entry) <= revision) {
             return KeyState.revisionAt(entry).equals(at);
         }
+        sawRecreatedKey |= KeyState.idMainAt(entry) > revision;
         return at.equals(view.superseded(entry, revision));
+    }
+
+    /**
+     * Whether the digest is right. A key gets a new id only if its tombstone is below the compacted revision, so it is
+     * taken to be deleted at {@code revision}. After a later compaction, it may have been deleted only since.
+     *
+     * @param compactedNow read after the last step
+     */
+    boolean isReliable(long compactedNow) {
+        return !sawRecreatedKey || compactedNow <= revision;
     }
 
     public int value() {

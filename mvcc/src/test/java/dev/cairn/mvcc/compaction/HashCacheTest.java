@@ -104,6 +104,30 @@ class HashCacheTest {
     }
 
     @Test
+    void shouldStoreNoWrongDigestIfAKeyIsCreatedAgainWhileCompactionsWait() throws Exception {
+        put(KEYS, 2, ByteString.EMPTY);
+        fillCache();
+        long filled = caching.currentRevision();
+        // Supersedes a neighbour in the same revision, so that the other key is looked up.
+        put(KEYS, 1, ByteString.EMPTY);
+        compactOnlyTheOtherStore();
+        put(0, 1, ByteString.EMPTY);
+        compactOnlyTheOtherStore();
+        delete(KEYS + 1, 1);
+        put(0, 1, ByteString.EMPTY);
+        compactOnlyTheOtherStore();
+        put(KEYS + 1, 1, ByteString.EMPTY);
+
+        caching.flusher().finishCompactions();
+
+        assertThat(caching.compactionHashes())
+                .filteredOn(hash -> hash.hashRevision() > filled)
+                .isNotEmpty()
+                .isSubsetOf(reading.compactionHashes());
+        assertThat(compactAndCompare()).isTrue();
+    }
+
+    @Test
     void shouldShowALostRecordWhenItsSegmentHasItsTurn() throws Exception {
         fillCache();
         loseRecord();
@@ -179,6 +203,11 @@ class HashCacheTest {
         long revision = caching.currentRevision();
         schedule(revision);
         return caching.hashKv(revision).equals(reading.hashKv(revision));
+    }
+
+    private void compactOnlyTheOtherStore() throws KvException {
+        apply(store -> store.scheduleCompaction(store.currentRevision(), null));
+        reading.flusher().finishCompactions();
     }
 
     private int stepsAfterOneChange() throws KvException {
