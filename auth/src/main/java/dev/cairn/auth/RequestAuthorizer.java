@@ -19,7 +19,9 @@ import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +56,7 @@ public final class RequestAuthorizer {
      * @return the reason for refusing it, null when it is permitted
      */
     public @Nullable AuthError onReadOnlyTxn(AuthSnapshot snapshot, AuthInfo who, TxnRequest request) {
-        return snapshot.isEnabled() ? txn(snapshot, who, request) : null;
+        return snapshot.isEnabled() ? keys(snapshot, who, request) : null;
     }
 
     /**
@@ -125,7 +127,7 @@ public final class RequestAuthorizer {
             return snapshot.refusalToRead(who, KeyRange.of(range.getKey(), range.getRangeEnd()));
         }
         if (request instanceof PutRequest put) {
-            return put(snapshot, who, put);
+            return put(snapshot, who, put, new HashSet<>());
         }
         if (request instanceof DeleteRangeRequest delete) {
             KeyRange range = KeyRange.of(delete.getKey(), delete.getRangeEnd());
@@ -133,7 +135,7 @@ public final class RequestAuthorizer {
             return refusal == null && delete.getPrevKv() ? snapshot.refusalToRead(who, range) : refusal;
         }
         if (request instanceof TxnRequest txn) {
-            return txn(snapshot, who, txn);
+            return txn(snapshot, who, txn, new HashSet<>());
         }
         if (request instanceof WatchRequest watch) {
             return watch.hasCreateRequest() ? watch(snapshot, who, watch.getCreateRequest()) : null;
@@ -158,10 +160,11 @@ public final class RequestAuthorizer {
                 "unexpected request type: " + request.getClass().getName());
     }
 
-    private @Nullable AuthError put(AuthSnapshot snapshot, AuthInfo who, PutRequest put) {
+    /** @param leases those that the request's earlier puts have checked, which can mean reading all their keys */
+    private @Nullable AuthError put(AuthSnapshot snapshot, AuthInfo who, PutRequest put, Set<Long> leases) {
         KeyRange key = KeyRange.single(put.getKey());
         AuthError refusal = snapshot.refusalToWrite(who, key);
-        if (refusal == null && put.getLease() != 0) {
+        if (refusal == null && put.getLease() != 0 && leases.add(put.getLease())) {
             // Attaching a key to a lease requires write permission on all keys of the lease, like revoking it: the
             // lease deletes its keys when it ends.
             refusal = attached(snapshot, who, put.getLease(), true);
@@ -169,7 +172,7 @@ public final class RequestAuthorizer {
         return refusal == null && put.getPrevKv() ? snapshot.refusalToRead(who, key) : refusal;
     }
 
-    private @Nullable AuthError txn(AuthSnapshot snapshot, AuthInfo who, TxnRequest txn) {
+    private @Nullable AuthError txn(AuthSnapshot snapshot, AuthInfo who, TxnRequest txn, Set<Long> leases) {
         for (Compare compare : txn.getCompareList()) {
             AuthError refusal = snapshot.refusalToRead(who, KeyRange.of(compare.getKey(), compare.getRangeEnd()));
             if (refusal != null) {
@@ -177,17 +180,18 @@ public final class RequestAuthorizer {
             }
         }
         // Both branches are checked: it is not known which one will run, and a refusal must not reveal it.
-        AuthError refusal = branch(snapshot, who, txn.getSuccessList());
-        return refusal == null ? branch(snapshot, who, txn.getFailureList()) : refusal;
+        AuthError refusal = branch(snapshot, who, txn.getSuccessList(), leases);
+        return refusal == null ? branch(snapshot, who, txn.getFailureList(), leases) : refusal;
     }
 
-    private @Nullable AuthError branch(AuthSnapshot snapshot, AuthInfo who, List<RequestOp> operations) {
+    private @Nullable AuthError branch(
+            AuthSnapshot snapshot, AuthInfo who, List<RequestOp> operations, Set<Long> leases) {
         for (RequestOp operation : operations) {
             AuthError refusal = switch (operation.getRequestCase()) {
                 case REQUEST_RANGE -> keys(snapshot, who, operation.getRequestRange());
-                case REQUEST_PUT -> keys(snapshot, who, operation.getRequestPut());
+                case REQUEST_PUT -> put(snapshot, who, operation.getRequestPut(), leases);
                 case REQUEST_DELETE_RANGE -> keys(snapshot, who, operation.getRequestDeleteRange());
-                case REQUEST_TXN -> keys(snapshot, who, operation.getRequestTxn());
+                case REQUEST_TXN -> txn(snapshot, who, operation.getRequestTxn(), leases);
                 // Refused as malformed elsewhere.
                 case REQUEST_NOT_SET -> null;
             };

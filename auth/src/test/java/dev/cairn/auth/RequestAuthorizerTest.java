@@ -242,6 +242,21 @@ class RequestAuthorizerTest {
         assertPut(DENIED, put("b", 62, false));
     }
 
+    @Test
+    void shouldListEachLeaseOfATransactionOnce() {
+        RequestOp put =
+                RequestOp.newBuilder().setRequestPut(put("b", 61, false)).build();
+        TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(put).addFailure(put);
+        txn.addSuccess(RequestOp.newBuilder().setRequestTxn(txn.build()));
+        assertThat(apply(who("alice"), InternalRaftRequest.newBuilder().setTxn(txn)))
+                .isNull();
+        assertThat(listings).isOne();
+
+        txn.addFailure(RequestOp.newBuilder().setRequestPut(put("b", 62, false)));
+        assertThat(apply(who("alice"), InternalRaftRequest.newBuilder().setTxn(txn)))
+                .isEqualTo(DENIED);
+    }
+
     private void assertPut(@Nullable AuthError expected, PutRequest put) {
         assertThat(apply(who("alice"), InternalRaftRequest.newBuilder().setPut(put)))
                 .as("%s", put)
