@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * </ul>
  *
  * <p>If the rest still exceeds the limit, only the newest entries of the default setting stay, so that followers that
- * keep up need no snapshot.
+ * keep up need no snapshot. Those go only when entries that are not applied yet fill the log.
  *
  * <p>Entries are packed, so that they do not become garbage in the old generation of the heap.
  *
@@ -104,7 +104,7 @@ final class LogRetention {
                 storage.compact(beforeNewest);
             }
         }
-        if (alone || bytes() > limit) {
+        if (alone || isFull()) {
             storage.compact(applied);
         }
         bytesAfterCompaction = alone ? 0 : bytes();

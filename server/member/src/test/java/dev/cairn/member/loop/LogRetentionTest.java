@@ -114,6 +114,19 @@ class LogRetentionTest {
     }
 
     @Test
+    void shouldKeepTheNewestEntriesUntilUnappliedOnesFillTheLog() {
+        LogRetention retention = retention(RETAINED);
+        ByteString data = ByteString.copyFrom(new byte[1 << 20]);
+        for (long applied = 1; storage.bytes() <= MemberLoops.HEAP.logBytesMax() - (4 << 20); applied++) {
+            storage.append(List.of(new Entry(1, 2 * applied - 1, EntryType.NORMAL, data)));
+            storage.append(List.of(new Entry(1, 2 * applied, EntryType.NORMAL, data)));
+            match = applied - 1;
+            retention.onApplied(applied, MEMBERS, 0);
+            assertThat(storage.firstIndex()).isLessThanOrEqualTo(match + 1);
+        }
+    }
+
+    @Test
     void shouldKeepNoMoreThanALowerSettingAsksFor() {
         apply(retention(100), 10_000, 300);
 
