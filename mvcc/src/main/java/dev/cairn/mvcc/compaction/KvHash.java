@@ -224,12 +224,14 @@ public final class KvHash {
 
     /**
      * Whether the digest is right. A key gets a new id only if its tombstone is below the compacted revision, so it is
-     * taken to be deleted at {@code revision}. After a later compaction, it may have been deleted only since.
+     * taken to be deleted at {@code revision}. After a later compaction, it may have been deleted only since. A store
+     * that seems empty at {@code revision} may have had only such keys.
      *
      * @param compactedNow read after the last step
      */
     boolean isReliable(long compactedNow) {
-        return !sawRecreatedKey || compactedNow <= revision;
+        boolean mayHaveMissedKey = sawRecreatedKey || (!anythingKept && compacted > 0);
+        return !mayHaveMissedKey || compactedNow <= revision;
     }
 
     public int value() {

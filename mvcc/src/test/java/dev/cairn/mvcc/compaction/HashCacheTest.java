@@ -128,6 +128,21 @@ class HashCacheTest {
     }
 
     @Test
+    void shouldStoreNoWrongDigestIfTheOnlyKeyIsCreatedAgainWhileCompactionsWait() throws Exception {
+        assertThat(compactAndCompare()).isTrue();
+        put(0, 1, ByteString.EMPTY);
+        compactOnlyTheOtherStore();
+        delete(0, 1);
+        put(1, 1, ByteString.EMPTY);
+        compactOnlyTheOtherStore();
+        put(0, 1, ByteString.EMPTY);
+
+        caching.flusher().finishCompactions();
+
+        assertThat(caching.compactionHashes()).isNotEmpty().isSubsetOf(reading.compactionHashes());
+    }
+
+    @Test
     void shouldShowALostRecordWhenItsSegmentHasItsTurn() throws Exception {
         fillCache();
         loseRecord();
