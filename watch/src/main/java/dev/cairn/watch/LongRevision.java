@@ -20,6 +20,9 @@ final class LongRevision {
     /** The maximum number of events examined for one part, whether or not the watcher wants them. */
     private static final int PART_EVENTS_SCANNED = 4096;
 
+    /** A part also ends at this size of the examined key-values, for {@link RevisionLog#readWithin}. */
+    private static final int PART_BYTES_SCANNED = 1 << 20;
+
     /** The memory that a waiting part takes. */
     private static final int PART_COST_BYTES = 96;
 
@@ -32,6 +35,7 @@ final class LongRevision {
     // The part that is being measured.
     private @Nullable Revision begin;
     private int scanned;
+    private long scannedBytes;
     private int events;
     private int bytes;
 
@@ -55,13 +59,14 @@ final class LongRevision {
             begin = event.revision();
         }
         scanned++;
+        scannedBytes += event.keyValue().size();
         SharedEvent shared = new SharedEvent(event);
         if (isWanted(shared)) {
             first = first == null ? event : first;
             events++;
             bytes += watcher.wantsPrevious ? previousValues.size(shared) : shared.size(0);
         }
-        if (bytes >= PART_BYTES || scanned == PART_EVENTS_SCANNED) {
+        if (bytes >= PART_BYTES || scanned == PART_EVENTS_SCANNED || scannedBytes >= PART_BYTES_SCANNED) {
             endPart();
         }
     }
@@ -78,6 +83,7 @@ final class LongRevision {
         }
         begin = null;
         scanned = 0;
+        scannedBytes = 0;
         events = 0;
         bytes = 0;
     }

@@ -3,6 +3,12 @@ package dev.cairn.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.RevisionLog;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
@@ -33,7 +39,7 @@ class CatchUpTest {
     void shouldSendALongRevisionWhileAnotherWatcherFillsTheBudget(int first, int second) {
         write(first, second);
 
-        catchUp();
+        catchUp(log);
 
         assertThat(List.of(eventsOf(0), eventsOf(1))).containsExactly(first, second);
     }
@@ -45,7 +51,7 @@ class CatchUpTest {
         write(first, LARGE);
         log.failAfter(failAfter);
 
-        catchUp();
+        catchUp(log);
 
         assertThat(List.of(eventsOf(0), eventsOf(1))).containsExactly(first, LARGE);
     }
@@ -58,7 +64,7 @@ class CatchUpTest {
         log.betweenEvents(() -> log.compact(3));
         log.failAfter(first + LARGE / 2);
 
-        catchUp();
+        catchUp(log);
 
         assertThat(responses)
                 .filteredOn(response -> !response.getCreated())
@@ -72,9 +78,28 @@ class CatchUpTest {
         write(LARGE, 10);
         log.failAfter(100);
 
-        catchUp();
+        catchUp(log);
 
         assertThat(List.of(eventsOf(0), eventsOf(1))).containsExactly(10 + LARGE, 20);
+    }
+
+    @Test
+    void shouldSendALongRevisionWhoseFirstEventsAreLargeAndForAnotherWatcher() throws KvException {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = 0; i < 15; i++) {
+            txn.addSuccessBuilder()
+                    .getRequestPutBuilder()
+                    .setKey(ByteString.copyFromUtf8((i < 9 ? "a/" : "b/") + i))
+                    .setValue(ByteString.copyFrom(new byte[1 << 20]));
+        }
+        try (MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()))) {
+            store.txn(txn.build());
+            store.applied(1, 1);
+
+            catchUp(store);
+        }
+
+        assertThat(List.of(eventsOf(0), eventsOf(1))).containsExactly(9, 6);
     }
 
     /** Writes one revision with these numbers of events for the two watchers. */
@@ -86,9 +111,9 @@ class CatchUpTest {
         log.write(changes);
     }
 
-    private void catchUp() {
+    private void catchUp(RevisionLog history) {
         WatchHub hub =
-                new WatchHub(log, WatchOptions.of(1, 1 << 20, 1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+                new WatchHub(history, WatchOptions.of(1, 1 << 20, 1 << 30), new FixedHeaders(), bound -> 0, () -> {});
         WatchStream stream = hub.open(output);
         for (String prefix : List.of("a", "b")) {
             stream.onRequest(WatchRequest.newBuilder()
