@@ -131,8 +131,9 @@ final class ClassCacheWarmup {
     }
 
     private static void watch(ManagedChannel channel, long past) throws StatusException, InterruptedException {
-        BlockingClientCall<WatchRequest, WatchResponse> watch =
-                WatchGrpc.newBlockingV2Stub(channel).watch();
+        BlockingClientCall<WatchRequest, WatchResponse> watch = WatchGrpc.newBlockingV2Stub(channel)
+                .withDeadlineAfter(SECONDS_MAX, TimeUnit.SECONDS)
+                .watch();
         for (long from : new long[] {0, past}) {
             watch.write(WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder()
@@ -141,11 +142,14 @@ final class ClassCacheWarmup {
                             .setStartRevision(from))
                     .build());
         }
-        KVGrpc.newBlockingV2Stub(channel).put(put());
-        // Two responses to the creations, one with past events and one with the put.
-        for (int answers = 0; answers < 4; answers++) {
+        // Two responses to the creations, and one with past events. The first watcher would miss an earlier put.
+        for (int answers = 0; answers < 3; answers++) {
             watch.read();
         }
+        KVGrpc.newBlockingV2Stub(channel).put(put());
+        // One event for each watcher.
+        watch.read();
+        watch.read();
         // Up-to-date watchers receive a progress notification.
         watch.write(WatchRequest.newBuilder()
                 .setProgressRequest(WatchProgressRequest.getDefaultInstance())
