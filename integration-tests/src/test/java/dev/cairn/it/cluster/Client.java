@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -127,7 +128,7 @@ final class Client implements AutoCloseable {
                 .setRevision(revision)
                 .setPhysical(true)
                 .build();
-        var ignored = untilDone(() -> kv().compact(request));
+        untilApplied(() -> kv().compact(request), "required revision has been compacted");
     }
 
     long grant(long seconds) {
@@ -137,8 +138,9 @@ final class Client implements AutoCloseable {
     }
 
     void revoke(long lease) {
-        var ignored = untilDone(() -> leases().leaseRevoke(
-                        LeaseRevokeRequest.newBuilder().setID(lease).build()));
+        LeaseRevokeRequest request =
+                LeaseRevokeRequest.newBuilder().setID(lease).build();
+        untilApplied(() -> leases().leaseRevoke(request), "requested lease not found");
     }
 
     LeaseTimeToLiveResponse timeToLive(long lease) {
@@ -212,6 +214,22 @@ final class Client implements AutoCloseable {
         } catch (StatusRuntimeException e) {
             // There is already another leader, or the transfer timed out: the caller checks the status and retries.
             channel.resetConnectBackoff();
+        }
+    }
+
+    /** For a request that takes effect once. An attempt that timed out may be applied, and the next one is refused. */
+    private void untilApplied(Supplier<?> call, String refusal) {
+        AtomicInteger attempts = new AtomicInteger();
+        try {
+            var ignored = untilDone(() -> {
+                attempts.incrementAndGet();
+                return call.get();
+            });
+        } catch (StatusRuntimeException e) {
+            if (attempts.get() == 1
+                    || !String.valueOf(e.getStatus().getDescription()).endsWith(refusal)) {
+                throw e;
+            }
         }
     }
 
