@@ -136,6 +136,8 @@ final class StoreScenario {
             for (int index = 1; index <= entries; index++) {
                 Writes.put(leader, index, KEYS);
             }
+            leader.scheduleCompaction(entries, null);
+            leader.applied(entries, 1);
             return StoreCopies.copy(leader, options("replacement"));
         }
     }
@@ -188,7 +190,10 @@ final class StoreScenario {
                     .isEqualTo(image.applied().index() + 1);
             assertThat(pairs).as("the snapshot's revisions").hasSizeGreaterThanOrEqualTo(KEYS.length());
         } catch (StoreImage.LostException e) {
-            // The store was replaced or closed.
+            // A reader that pins the old store just after the pins were broken relies on this order.
+            assertThat(closing || store.compactedRevision() == entries)
+                    .as("a replacement publishes its compaction before it breaks the pins")
+                    .isTrue();
         }
     }
 

@@ -338,10 +338,7 @@ public final class StoreFlusher implements Flusher {
             state.checkWritable();
             BufferedIndex index = BufferedIndex.open(newer, options.indexBytesMax());
             index.replaceStoreOf(state.backend());
-            // This must come before the exchange, so that a reader of an image that already sees the new store also
-            // sees that its pin is broken.
-            pins.breakAll();
-            Backend before = state.replace(index, recovered.current(), recovered.compacted(), recovered.keys());
+            Backend before = state.replace(index, recovered.current(), recovered.compacted(), recovered.keys(), pins);
             compactor.restart(recovered.finished(), recovered.scheduled());
             durableIndex = recovered.applied().index();
             durableRevision = recovered.current();

@@ -74,9 +74,11 @@ public final class StoreState {
      *
      * @return the previous backend, which may still have readers
      */
-    public Backend replace(BufferedIndex newer, long newCurrent, long newCompacted, long newKeys) {
+    public Backend replace(BufferedIndex newer, long newCurrent, long newCompacted, long newKeys, CompactionPins pins) {
         Backend before = base.backend();
         compacted = Math.max(compacted, newCompacted);
+        // A reader that pins later finds its revision compacted, and one that sees the new store finds its pin broken.
+        pins.breakAll();
         base = new Base(newer, new Overlay(), new KeyCounts(base.counts().sizes()));
         publish(newCurrent, newKeys);
         refreshSavedBytes();
