@@ -37,7 +37,7 @@ public interface RevisionLog {
 
     /**
      * Passes on {@code count} events of one main revision, starting with the given one, or fewer if the revision ends
-     * before. Their key-values, except for the last, must total less than 8 MiB.
+     * before. They must be at most 10,000, and their key-values, except for the last, must total less than 8 MiB.
      *
      * @throws KvException COMPACTED
      */

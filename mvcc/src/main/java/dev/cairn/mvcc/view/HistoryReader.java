@@ -254,6 +254,9 @@ public final class HistoryReader {
             }
             collect(view, from, piece);
         }
+        if (piece.splitAt != null) {
+            throw new IllegalArgumentException(count + " events from " + from + " are too many for one read");
+        }
         piece.events.forEach(sink::accept);
     }
 

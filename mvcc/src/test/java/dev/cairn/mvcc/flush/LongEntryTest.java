@@ -9,6 +9,7 @@ import dev.cairn.mvcc.EventListener;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeaseAttachments;
 import dev.cairn.mvcc.LeasedKey;
+import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.range.RangeResult;
@@ -111,6 +112,28 @@ class LongEntryTest {
         assertThat(history(store, before - 5)).isEqualTo(history(expected, before - 5));
         assertThat(store.hashKv(0)).isEqualTo(expected.hashKv(0));
         StoreCheck.check(StoreInternals.state(store).backend());
+    }
+
+    @Test
+    void shouldRefuseAPartOfARevisionThatIsTooLargeForOneRead() throws KvException {
+        try (MvccStore store = openLarge()) {
+            TxnRequest.Builder puts = TxnRequest.newBuilder();
+            for (int i = 0; i < 10; i++) {
+                puts.addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(PutRequest.newBuilder()
+                                .setKey(key(i))
+                                .setValue(ByteString.copyFrom(new byte[1 << 20]))));
+            }
+            store.txnWithoutResponse(puts.build());
+            store.applied(++index, 1);
+            Revision first = new Revision(store.currentRevision(), 0);
+            List<Event> events = new ArrayList<>();
+
+            assertThatThrownBy(() -> store.readWithin(first, 10, events::add))
+                    .isInstanceOf(IllegalArgumentException.class);
+            store.readWithin(first, 8, events::add);
+            assertThat(events).hasSize(8);
+        }
     }
 
     private TxnRequest txn() {
