@@ -4,6 +4,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.proto.EtcdError;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -49,7 +50,8 @@ public final class LeadershipTransfer {
 
     /**
      * Transfers leadership if this member is the leader and another voter is connected. Blocks for at most the limit,
-     * and after a transfer for half an election timeout, up to two seconds.
+     * and after a transfer for half an election timeout, up to two seconds. A successor that stops too may hand the
+     * leadership back meanwhile; then another voter is tried.
      *
      * @param successor chooses among the other voters; returns null if none is connected
      */
@@ -69,11 +71,23 @@ public final class LeadershipTransfer {
                     .log();
             return;
         }
-        Member next = successor.apply(others);
-        if (next == null) {
-            LOG.warn("leadership transfer failed: no other voter is connected");
-            return;
-        }
+        List<Member> untried = new ArrayList<>(others);
+        do {
+            Member next = successor.apply(untried);
+            if (next == null) {
+                LOG.warn("leadership transfer failed: no other voter is connected");
+                return;
+            }
+            if (!transfer(next, limit)) {
+                return;
+            }
+            untried.remove(next);
+            linger(electionMillis);
+        } while (status.isLeader() && !untried.isEmpty());
+    }
+
+    private boolean transfer(Member next, Duration limit) {
+        long self = cluster.localId();
         LOG.atInfo()
                 .setMessage("leadership transfer starting")
                 .addKeyValue("local-member-id", MemberIdentity.hex(self))
@@ -95,9 +109,7 @@ public final class LeadershipTransfer {
                 .addKeyValue("local-member-id", MemberIdentity.hex(self))
                 .addKeyValue("transferee-member-id", MemberIdentity.hex(next.id()))
                 .log();
-        if (moved) {
-            linger(electionMillis);
-        }
+        return moved;
     }
 
     /**
