@@ -175,6 +175,8 @@ make_cache() {
         sync "$work/cache" 2>/dev/null
         chmod 444 "$work/cache" && mv -f "$work/cache" "$archive" && say "created the class cache $archive"
         rm -f "$archive.failed"
+        reason=$(grep '^the training cluster failed' "$work/out") &&
+            say "$reason; members warm up more slowly until you delete this cache and create it again"
         # Keeps the four newest caches, for other releases and JDKs. Running servers keep theirs open.
         # shellcheck disable=SC2012
         ls -t "$cache"/classes-* | tail -n +5 | while IFS= read -r old; do rm -f -- "$old"; done

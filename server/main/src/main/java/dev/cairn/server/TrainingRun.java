@@ -40,7 +40,8 @@ public final class TrainingRun {
             new TrainingCluster(directory, TrainingCertificates.create(directory), loops).run();
         } catch (Exception e) {
             // A port was taken, or the machine is busy. The cache is useful without the rest of this part.
-            e.printStackTrace();
+            // bin/etcd passes this line on.
+            System.err.println("the training cluster failed: " + e);
         }
         // Loads the classes for log lines about slow requests, because the first requests of a member are slow.
         RequestText.of(InternalRaftRequest.getDefaultInstance());
