@@ -158,6 +158,11 @@ final class Lease {
         return true;
     }
 
+    int keyCount() {
+        Object held = keys;
+        return held instanceof LeaseKeySet several ? several.size() : held == null ? 0 : 1;
+    }
+
     @Nullable
     KeyRange keyBounds() {
         return keys instanceof LeaseKeySet several ? several.bounds() : null;

@@ -104,6 +104,12 @@ final class LeaseKeySet {
         }
     }
 
+    int size() {
+        synchronized (lock) {
+            return direct.size() + (revisions == null ? 0 : revisions.size());
+        }
+    }
+
     /** A range that contains all keys. It does not shrink when keys are removed. */
     KeyRange bounds() {
         synchronized (lock) {

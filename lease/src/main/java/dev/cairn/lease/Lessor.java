@@ -516,6 +516,12 @@ public final class Lessor implements LeaseAttachments {
         }
     }
 
+    /** The number of keys that are attached to a lease so far, without reading the store. */
+    public int keyCount(long id) {
+        Lease lease = leases.get(id);
+        return lease == null ? 0 : lease.keyCount();
+    }
+
     /** A range that contains all keys of a lease, without reading the store; null if none is known. */
     public @Nullable KeyRange keyBounds(long id) {
         int phase = attaching.phase();

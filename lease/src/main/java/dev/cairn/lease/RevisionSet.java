@@ -17,12 +17,16 @@ final class RevisionSet {
     /** By the first revision that a block can hold. No block is empty. */
     private final Map<Revision, BitSet> blocks = new TreeMap<>();
 
+    private int size;
+
     boolean contains(Revision revision) {
         BitSet block = blocks.get(blockOf(revision));
         return block != null && block.get(bitOf(revision));
     }
 
+    /** The revision must not be in the set. */
     void add(Revision revision) {
+        size++;
         blocks.computeIfAbsent(blockOf(revision), first -> new BitSet(BLOCK_REVISIONS))
                 .set(bitOf(revision));
     }
@@ -34,6 +38,7 @@ final class RevisionSet {
             return false;
         }
         block.clear(bitOf(revision));
+        size--;
         if (block.isEmpty()) {
             blocks.remove(blockOf(revision));
         }
@@ -44,9 +49,13 @@ final class RevisionSet {
         return blocks.isEmpty();
     }
 
+    int size() {
+        return size;
+    }
+
     /** All revisions, block by block, which is close to their order in the store. */
     List<Revision> toList() {
-        List<Revision> all = new ArrayList<>();
+        List<Revision> all = new ArrayList<>(size);
         blocks.forEach((first, block) ->
                 block.stream().forEach(bit -> all.add(new Revision(first.main() + bit, first.sub()))));
         return all;

@@ -256,7 +256,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** The HTTP endpoints of the peer port. */
     HttpHandler peerContent() {
-        return PeerPortHandlers.of(core, services.promotion(), pools.fullScans, extensions);
+        return PeerPortHandlers.of(core, services.promotion(), pools, extensions);
     }
 
     /** Completes when the member has published its attributes to the cluster and may serve clients. */

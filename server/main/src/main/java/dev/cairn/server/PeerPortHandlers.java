@@ -15,20 +15,20 @@ import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.Router;
 import dev.cairn.transport.http.StatusHandlers;
 import java.util.List;
-import java.util.concurrent.Executor;
 
 /** The HTTP content of the peer port. */
 final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
-    static HttpHandler of(MemberCore core, Promotion promotion, Executor fullScans, List<Extension> extensions) {
+    static HttpHandler of(MemberCore core, Promotion promotion, WorkerPools pools, List<Extension> extensions) {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();
         Leases leases = core.leases();
         LocalHashes hashes = LocalHashes.of(core.stateMachine().store());
-        var forwarding = new LeaseForwarding(leases.lessor(), reads, leases.renewals(), replication.requestTimeout());
-        Router router = new PeerHandlers(cluster, hashes, reads, promotion, fullScans)
+        var forwarding = new LeaseForwarding(
+                leases.lessor(), reads, leases.renewals(), replication.requestTimeout(), pools.readers);
+        Router router = new PeerHandlers(cluster, hashes, reads, promotion, pools.fullScans)
                 .router(forwarding, () -> versions(cluster));
         extensions.forEach(extension -> extension.addPeerRoutes(router));
         PeerRepairs.addTo(router, core.replacements());

@@ -148,39 +148,47 @@ public final class LeaseService {
         Completion<LeaseTimeToLiveResponse> completion = Calls.answering(call, Function.identity());
         reads.await(completion.after(index -> {
             long usersRevision = access.revision();
-            Consumer<AuthInfo> permitted = who -> timeToLive(request, caller.executor(), completion.after(response -> {
-                // The permissions by which the keys were checked have changed in the meantime. The age of the caller's
-                // token does not matter here.
-                if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
-                    completion.fail(EtcdError.AUTH_OLD_REVISION);
-                } else if (!access.mayListAttached(who, response.getKeysList())) {
-                    // A key was attached after the check.
-                    completion.fail(EtcdError.PERMISSION_DENIED);
-                } else {
-                    completion.complete(response);
-                }
-            }));
+            Consumer<AuthInfo> permitted =
+                    who -> timeToLive(request, call, caller.executor(), completion.after(response -> {
+                        // The permissions by which the keys were checked have changed in the meantime. The age of the
+                        // caller's
+                        // token does not matter here.
+                        if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
+                            completion.fail(EtcdError.AUTH_OLD_REVISION);
+                        } else if (!access.mayListAttached(who, response.getKeysList())) {
+                            // A key was attached after the check.
+                            completion.fail(EtcdError.PERMISSION_DENIED);
+                        } else {
+                            completion.complete(response);
+                        }
+                    }));
             access.check(Operation.LEASE_TIME_TO_LIVE, request, caller, completion.after(permitted));
         }));
     }
 
     private void timeToLive(
-            LeaseTimeToLiveRequest request, Executor executor, Completion<LeaseTimeToLiveResponse> completion) {
-        LeaseTimeToLiveResponse response;
-        try {
-            response = timeToLive(request);
-        } catch (LeaseException e) {
-            leader.timeToLive(
-                    request,
-                    completion.after(answer -> completion.complete(
-                            answer.toBuilder().setHeader(headers.current()).build())));
-            return;
-        }
-        if (response != null) {
-            completion.complete(response);
-        } else {
-            attachedKeys.await(executor, completion.after(known -> timeToLive(request, executor, completion)));
-        }
+            LeaseTimeToLiveRequest request,
+            StreamObserver<?> call,
+            Executor eventLoop,
+            Completion<LeaseTimeToLiveResponse> completion) {
+        Calls.runOn(TimeToLives.executorFor(lessor, request, readers), call, () -> {
+            LeaseTimeToLiveResponse response;
+            try {
+                response = timeToLive(request);
+            } catch (LeaseException e) {
+                leader.timeToLive(
+                        request,
+                        completion.after(answer -> completion.complete(
+                                answer.toBuilder().setHeader(headers.current()).build())));
+                return;
+            }
+            if (response != null) {
+                completion.complete(response);
+            } else {
+                attachedKeys.await(
+                        eventLoop, completion.after(known -> timeToLive(request, call, eventLoop, completion)));
+            }
+        });
     }
 
     void leaseLeases(LeaseLeasesRequest request, StreamObserver<EncodedLeaseList> call) {

@@ -62,9 +62,11 @@ import io.grpc.BindableService;
 import io.grpc.Metadata;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -208,6 +210,10 @@ class ServicesTest {
     }
 
     private LeaseService leases(Lessor lessor, Access access) {
+        return leases(lessor, access, Runnable::run);
+    }
+
+    private LeaseService leases(Lessor lessor, Access access, Executor readers) {
         return new LeaseService(
                 lessor,
                 new LeaseRenewals(
@@ -219,8 +225,29 @@ class ServicesTest {
                 headers,
                 access,
                 () -> 1,
-                Runnable::run,
+                readers,
                 store.responseMemory());
+    }
+
+    @Test
+    void shouldListManyKeysOfALeaseOutsideTheEventLoop() throws LeaseException {
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        lessor.grant(LEASE, 60, System.nanoTime());
+        lessor.promote(System.nanoTime(), 0);
+        for (int i = 0; i < 1000; i++) {
+            lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("key-" + i)));
+        }
+        List<Runnable> longReads = new ArrayList<>();
+        CalledService.Outcome<LeaseTimeToLiveResponse> asked = CalledService.call(
+                leases(lessor, withoutAuthentication(), longReads::add)::bind,
+                LeaseGrpc.getLeaseTimeToLiveMethod(),
+                LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true).build());
+        assertThat(asked.responses()).isEmpty();
+
+        longReads.forEach(Runnable::run);
+        assertThat(asked.responses())
+                .singleElement()
+                .satisfies(left -> assertThat(left.getKeysCount()).isEqualTo(1000));
     }
 
     @Test

@@ -25,6 +25,7 @@ import dev.cairn.transport.http.Router;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -46,9 +47,15 @@ public final class LeaseForwarding {
     private final ReadGate reads;
     private final LeaseRenewals renewals;
     private final Duration requestLimit;
+    private final Executor readers;
 
-    /** @param requestLimit how long a renewal may wait */
-    public LeaseForwarding(Lessor lessor, ReadGate reads, LeaseRenewals renewals, Duration requestLimit) {
+    /**
+     * @param requestLimit how long a renewal may wait
+     * @param readers runs long reads
+     */
+    public LeaseForwarding(
+            Lessor lessor, ReadGate reads, LeaseRenewals renewals, Duration requestLimit, Executor readers) {
+        this.readers = readers;
         this.lessor = lessor;
         this.reads = reads;
         this.renewals = renewals;
@@ -102,7 +109,10 @@ public final class LeaseForwarding {
 
     private CompletionStage<HttpResponse> timeToLive(byte[] body) throws InvalidProtocolBufferException {
         LeaseTimeToLiveRequest request = LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
-        return caughtUp().thenCompose(caughtUp -> caughtUp ? timeToLive(request) : late());
+        return caughtUp()
+                .thenComposeAsync(
+                        caughtUp -> caughtUp ? timeToLive(request) : late(),
+                        TimeToLives.executorFor(lessor, request, readers));
     }
 
     private CompletionStage<HttpResponse> timeToLive(LeaseTimeToLiveRequest request) {

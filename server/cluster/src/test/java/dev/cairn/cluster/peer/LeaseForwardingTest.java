@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.lease.ExpirySink;
+import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.api.LeaseRenewals;
@@ -22,6 +23,7 @@ import dev.cairn.transport.http.Router;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LeaseForwardingTest {
@@ -33,6 +35,13 @@ class LeaseForwardingTest {
     private final Lessor lessor =
             new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
     private final Router router = Router.plain();
+
+    private int longReads;
+
+    private void read(Runnable task) {
+        longReads++;
+        task.run();
+    }
 
     @AfterEach
     void close() {
@@ -51,15 +60,34 @@ class LeaseForwardingTest {
                 .join();
     }
 
-    @Test
-    void shouldTimeOutUntilAllKeysAreAttached() throws Exception {
+    @BeforeEach
+    void restoreLease() throws LeaseException {
         ReadGate reads = done -> done.complete(1L);
         LeaseRenewals renewals = new LeaseRenewals(
                 lessor, reads, reads, (request, done) -> done.fail(EtcdError.STOPPED), System::nanoTime);
-        new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1)).addTo(router);
+        new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1), this::read).addTo(router);
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.restore();
         lessor.promote(System.nanoTime(), 0);
+    }
+
+    @Test
+    void shouldListManyKeysOutsideTheEventLoop() {
+        lessor.attach(LEASE, LeasedKey.of(KEY));
+        lessor.attachedAll();
+        assertThat(timeToLive(true).status()).isEqualTo(200);
+        for (int i = 0; i < 1000; i++) {
+            lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("key-" + i)));
+        }
+        assertThat(timeToLive(false).status()).isEqualTo(200);
+        assertThat(longReads).isZero();
+
+        assertThat(timeToLive(true).status()).isEqualTo(200);
+        assertThat(longReads).isOne();
+    }
+
+    @Test
+    void shouldTimeOutUntilAllKeysAreAttached() throws Exception {
         assertThat(timeToLive(false).status()).isEqualTo(200);
         assertThat(timeToLive(true).status()).isEqualTo(REQUEST_TIMEOUT);
 

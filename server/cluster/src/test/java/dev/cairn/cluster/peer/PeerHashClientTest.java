@@ -136,7 +136,7 @@ class PeerHashClientTest {
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
         LeaseRenewals renewals = new LeaseRenewals(
                 lessor, reads, reads, (request, done) -> done.fail(EtcdError.STOPPED), System::nanoTime);
-        LeaseForwarding leases = new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1));
+        LeaseForwarding leases = new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1), Runnable::run);
         return pages.router(leases, () -> new StatusHandlers.Versions("", "", ""));
     }
 

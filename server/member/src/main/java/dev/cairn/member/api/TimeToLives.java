@@ -7,11 +7,20 @@ import dev.cairn.lease.TimeToLive;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The leader's response to a request for a lease's time to live, whichever member the client has asked. */
 public final class TimeToLives {
+    /** Reading more keys than this from the store would delay the other calls of an event loop. */
+    private static final int KEYS_INLINE_MAX = 100;
+
     private TimeToLives() {}
+
+    /** The executor for {@link #lookUp}: the readers if it takes long, otherwise the calling thread. */
+    public static Executor executorFor(Lessor lessor, LeaseTimeToLiveRequest request, Executor readers) {
+        return request.getKeys() && lessor.keyCount(request.getID()) > KEYS_INLINE_MAX ? readers : Runnable::run;
+    }
 
     /**
      * Returns the response without its header; null when keys are requested and not attached yet.
