@@ -345,7 +345,7 @@ public final class EtcdServer implements AutoCloseable {
         return replication.reads();
     }
 
-    /** Lets another voter lead. Blocks for at most the timeout of a request. */
+    /** Lets another voter lead. Blocks as {@link LeadershipTransfer#handOver} does. */
     public void transferLeadership() {
         new LeadershipTransfer(cluster(), status(), raft())
                 .handOver(

@@ -49,9 +49,10 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Transfers leadership if this member is the leader and another voter is connected. Blocks for at most the limit,
-     * and after a transfer for half an election timeout, up to two seconds. A successor that stops too may hand the
-     * leadership back meanwhile; then another voter is tried.
+     * Transfers leadership if this member is the leader and another voter is connected. If the successor
+     * does not take over within two election timeouts, or hands back because it stops too, the next voter is tried.
+     * Blocks for at most the limit for the last voter, and after each transfer for half an election timeout, up to two
+     * seconds.
      *
      * @param successor chooses among the other voters; returns null if none is connected
      */
@@ -78,11 +79,12 @@ public final class LeadershipTransfer {
                 LOG.warn("leadership transfer failed: no other voter is connected");
                 return;
             }
-            if (!transfer(next, limit)) {
-                return;
-            }
             untried.remove(next);
-            linger(electionMillis);
+            // The core abandons a transfer after an election timeout, so only the last one gets the whole limit.
+            Duration brief = Duration.ofMillis(Math.min(2 * electionMillis, limit.toMillis()));
+            if (transfer(next, successor.apply(untried) == null ? limit : brief) || !status.isLeader()) {
+                linger(electionMillis);
+            }
         } while (status.isLeader() && !untried.isEmpty());
     }
 

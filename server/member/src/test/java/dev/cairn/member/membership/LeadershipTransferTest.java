@@ -43,28 +43,43 @@ class LeadershipTransferTest {
         assertThat(successors(Set.of(2L, 3L))).containsExactly(2L, 3L);
     }
 
+    @Test
+    void shouldTryAnotherVoterIfTheSuccessorDoesNotAnswer() {
+        assertThat(successors(Set.of(), Set.of(2L))).containsExactly(2L, 3L);
+    }
+
     private List<Long> successors(Set<Long> handingBack) {
+        return successors(handingBack, Set.of());
+    }
+
+    private List<Long> successors(Set<Long> handingBack, Set<Long> frozen) {
         Cluster cluster = new Cluster(new MemberIdentity(9, SELF), store);
         for (long id = SELF; id <= 3; id++) {
             cluster.add(new Member(id, List.of("http://h:" + id), false, "m" + id, List.of()));
         }
-        Group group = new Group(handingBack);
-        new LeadershipTransfer(cluster, group, group).handOver(voters -> voters.get(0), Duration.ofSeconds(1), 0);
+        Group group = new Group(handingBack, frozen);
+        new LeadershipTransfer(cluster, group, group)
+                .handOver(voters -> voters.isEmpty() ? null : voters.get(0), Duration.ofSeconds(1), 0);
         return group.successors;
     }
 
     private static final class Group implements RaftGroup, MemberStatus {
         private final Set<Long> handingBack;
+        private final Set<Long> frozen;
         private final List<Long> successors = new ArrayList<>();
         private long leader = SELF;
 
-        Group(Set<Long> handingBack) {
+        Group(Set<Long> handingBack, Set<Long> frozen) {
+            this.frozen = frozen;
             this.handingBack = handingBack;
         }
 
         @Override
         public void transferLeadership(long toMember, Completion<Long> completion) {
             successors.add(toMember);
+            if (frozen.contains(toMember)) {
+                return;
+            }
             leader = handingBack.contains(toMember) ? SELF : toMember;
             completion.complete(toMember);
         }
