@@ -163,6 +163,13 @@ final class Lease {
         return held instanceof LeaseKeySet several ? several.size() : held == null ? 0 : 1;
     }
 
+    long keyBytes() {
+        Object held = keys;
+        return held instanceof LeaseKeySet several
+                ? several.keyBytes()
+                : held instanceof ByteString only ? only.size() : 0;
+    }
+
     @Nullable
     KeyRange keyBounds() {
         return keys instanceof LeaseKeySet several ? several.bounds() : null;

@@ -30,6 +30,9 @@ final class LeaseKeySet {
     /** Null while it would be empty. */
     private @Nullable RevisionSet revisions;
 
+    /** The total length of the keys. */
+    private long keyBytes;
+
     // Of the prefixes of all keys that were ever added.
     private ByteString lowest;
     private ByteString highest;
@@ -41,6 +44,7 @@ final class LeaseKeySet {
 
     LeaseKeySet(ByteString first) {
         direct.add(first);
+        keyBytes = first.size();
         lowest = prefixOf(first);
         highest = lowest;
     }
@@ -55,6 +59,7 @@ final class LeaseKeySet {
             if (direct.contains(added.key()) || (revisions != null && revisions.contains(added.revision()))) {
                 return false;
             }
+            keyBytes += added.key().size();
             ByteString prefix = prefixOf(added.key());
             if (KeyRange.KEY_ORDER.compare(prefix, lowest) < 0) {
                 lowest = prefix;
@@ -77,6 +82,7 @@ final class LeaseKeySet {
     boolean replace(LeasedKey previous, LeasedKey newest) {
         synchronized (lock) {
             boolean known = removeRevision(previous.revision());
+            keyBytes -= known ? previous.key().size() : 0;
             return add(newest) && !known;
         }
     }
@@ -84,7 +90,9 @@ final class LeaseKeySet {
     /** Returns false if the set did not have the key. */
     boolean remove(LeasedKey removed) {
         synchronized (lock) {
-            return removeRevision(removed.revision()) || direct.remove(removed.key());
+            boolean known = removeRevision(removed.revision()) || direct.remove(removed.key());
+            keyBytes -= known ? removed.key().size() : 0;
+            return known;
         }
     }
 
@@ -107,6 +115,12 @@ final class LeaseKeySet {
     int size() {
         synchronized (lock) {
             return direct.size() + (revisions == null ? 0 : revisions.size());
+        }
+    }
+
+    long keyBytes() {
+        synchronized (lock) {
+            return keyBytes;
         }
     }
 

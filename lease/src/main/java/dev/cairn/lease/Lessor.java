@@ -522,6 +522,12 @@ public final class Lessor implements LeaseAttachments {
         return lease == null ? 0 : lease.keyCount();
     }
 
+    /** The memory that a list of the keys of a lease takes, with this many copies of their bytes. */
+    public long listingBytes(long id, int copies) {
+        Lease lease = leases.get(id);
+        return lease == null ? 0 : (long) lease.keyCount() * KEY_OVERHEAD_BYTES + copies * lease.keyBytes();
+    }
+
     /** A range that contains all keys of a lease, without reading the store; null if none is known. */
     public @Nullable KeyRange keyBounds(long id) {
         int phase = attaching.phase();

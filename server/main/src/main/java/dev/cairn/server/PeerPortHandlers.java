@@ -27,7 +27,12 @@ final class PeerPortHandlers {
         Leases leases = core.leases();
         LocalHashes hashes = LocalHashes.of(core.stateMachine().store());
         var forwarding = new LeaseForwarding(
-                leases.lessor(), reads, leases.renewals(), replication.requestTimeout(), pools.readers);
+                leases.lessor(),
+                reads,
+                leases.renewals(),
+                replication.requestTimeout(),
+                pools.readers,
+                core.stateMachine().store().responseMemory());
         Router router = new PeerHandlers(cluster, hashes, reads, promotion, pools.fullScans)
                 .router(forwarding, () -> versions(cluster));
         extensions.forEach(extension -> extension.addPeerRoutes(router));

@@ -50,6 +50,9 @@ public final class LeaseService {
     /** Sorting more leases than this would delay the other calls of the event loop. */
     private static final int LISTED_INLINE_MAX = 1000;
 
+    /** The keys in the leader's response are held as received, as one array, and parsed. */
+    private static final int FORWARDED_COPIES = 3;
+
     private final Lessor lessor;
     private final AttachedKeys attachedKeys;
     private final LeaseRenewals renewals;
@@ -172,23 +175,45 @@ public final class LeaseService {
             Executor eventLoop,
             Completion<LeaseTimeToLiveResponse> completion) {
         Calls.runOn(TimeToLives.executorFor(lessor, request, readers), call, () -> {
-            LeaseTimeToLiveResponse response;
-            try {
-                response = timeToLive(request);
+            try (ResponseMemory.Share memory = responses.share()) {
+                memory.take(TimeToLives.responseBytes(lessor, request, 1));
+                LeaseTimeToLiveResponse response = timeToLive(request);
+                if (response != null) {
+                    completion.complete(response);
+                } else {
+                    attachedKeys.await(
+                            eventLoop, completion.after(known -> timeToLive(request, call, eventLoop, completion)));
+                }
             } catch (LeaseException e) {
-                leader.timeToLive(
-                        request,
-                        completion.after(answer -> completion.complete(
-                                answer.toBuilder().setHeader(headers.current()).build())));
-                return;
-            }
-            if (response != null) {
-                completion.complete(response);
-            } else {
-                attachedKeys.await(
-                        eventLoop, completion.after(known -> timeToLive(request, call, eventLoop, completion)));
+                forward(request, completion);
+            } catch (KvException e) {
+                completion.fail(EtcdError.RESPONSE_TOO_LARGE);
             }
         });
+    }
+
+    private void forward(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
+        ResponseMemory.Share memory = responses.share();
+        try {
+            memory.take(TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
+        } catch (KvException e) {
+            completion.fail(EtcdError.RESPONSE_TOO_LARGE);
+            return;
+        }
+        leader.timeToLive(
+                request,
+                Completion.of(
+                        answer -> {
+                            try (memory) {
+                                completion.complete(answer.toBuilder()
+                                        .setHeader(headers.current())
+                                        .build());
+                            }
+                        },
+                        error -> {
+                            memory.close();
+                            completion.fail(error);
+                        }));
     }
 
     void leaseLeases(LeaseLeasesRequest request, StreamObserver<EncodedLeaseList> call) {

@@ -230,6 +230,33 @@ class ServicesTest {
     }
 
     @Test
+    void shouldRefuseTheKeysOfALeaseWhileTheMemoryForResponsesIsTaken() throws Exception {
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        lessor.grant(LEASE, 60, System.nanoTime());
+        lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("a")));
+        BindableService leases = leases(lessor)::bind;
+        LeaseTimeToLiveRequest withKeys =
+                LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true).build();
+        // A follower forwards the request, and must have returned the memory afterwards.
+        var ignored = CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys);
+        assertThat(store.responseMemory().bytesTaken()).isZero();
+
+        lessor.promote(System.nanoTime(), 0);
+        try (var others = store.responseMemory().share()) {
+            others.take(store.responseMemory().bytesMax());
+            assertThat(CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys)
+                            .end())
+                    .isNotNull()
+                    .satisfies(
+                            end -> assertThat(end.getDescription()).isEqualTo(EtcdError.RESPONSE_TOO_LARGE.message()));
+        }
+        assertThat(CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys)
+                        .responses())
+                .hasSize(1);
+        assertThat(store.responseMemory().bytesTaken()).isZero();
+    }
+
+    @Test
     void shouldListManyKeysOfALeaseOutsideTheEventLoop() throws LeaseException {
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
         lessor.grant(LEASE, 60, System.nanoTime());

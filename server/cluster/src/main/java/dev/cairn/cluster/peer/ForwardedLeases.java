@@ -9,6 +9,7 @@ import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.TimeToLives;
 import dev.cairn.peers.PeerClient;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -121,6 +122,10 @@ final class ForwardedLeases implements LeaderLessor {
 
         @Override
         boolean onReply(String url, PeerClient.@Nullable Reply reply) {
+            if (reply != null && reply.status() == LeaseForwarding.TOO_LARGE) {
+                completion.fail(EtcdError.RESPONSE_TOO_LARGE);
+                return true;
+            }
             if (reply == null || (reply.status() != OK && reply.status() != NOT_FOUND)) {
                 return false;
             }

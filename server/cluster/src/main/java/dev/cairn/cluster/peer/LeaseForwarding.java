@@ -12,6 +12,9 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.TimeToLives;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.range.ResponseMemory;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -35,6 +38,13 @@ import java.util.concurrent.TimeUnit;
 public final class LeaseForwarding {
     static final String RENEW = "/leases";
     static final String TIME_TO_LIVE = "/leases/internal";
+
+    /** The status for keys that do not fit into the memory for responses. A follower of etcd repeats the request. */
+    static final int TOO_LARGE = 507;
+
+    /** The keys are held in a list, and encoded. */
+    private static final int COPIES = 2;
+
     private static final int BODY_BYTES_MAX = 64 << 10;
 
     /**
@@ -48,13 +58,20 @@ public final class LeaseForwarding {
     private final LeaseRenewals renewals;
     private final Duration requestLimit;
     private final Executor readers;
+    private final ResponseMemory responses;
 
     /**
      * @param requestLimit how long a renewal may wait
      * @param readers runs long reads
      */
     public LeaseForwarding(
-            Lessor lessor, ReadGate reads, LeaseRenewals renewals, Duration requestLimit, Executor readers) {
+            Lessor lessor,
+            ReadGate reads,
+            LeaseRenewals renewals,
+            Duration requestLimit,
+            Executor readers,
+            ResponseMemory responses) {
+        this.responses = responses;
         this.readers = readers;
         this.lessor = lessor;
         this.reads = reads;
@@ -117,6 +134,15 @@ public final class LeaseForwarding {
 
     private CompletionStage<HttpResponse> timeToLive(LeaseTimeToLiveRequest request) {
         FailPoint.BEFORE_LOOKUP_WHEN_FORWARD_LEASE_TIME_TO_LIVE.hit();
+        try (ResponseMemory.Share memory = responses.share()) {
+            memory.take(TimeToLives.responseBytes(lessor, request, COPIES));
+            return lookUp(request);
+        } catch (KvException e) {
+            return error(TOO_LARGE, EtcdError.RESPONSE_TOO_LARGE.message());
+        }
+    }
+
+    private CompletionStage<HttpResponse> lookUp(LeaseTimeToLiveRequest request) {
         LeaseTimeToLiveResponse.Builder response;
         try {
             response = TimeToLives.lookUp(lessor, request);

@@ -12,6 +12,7 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.ResponseMemory;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -34,6 +35,7 @@ class LeaseForwardingTest {
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final Lessor lessor =
             new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
+    private final ResponseMemory responses = new ResponseMemory(200_000);
     private final Router router = Router.plain();
 
     private int longReads;
@@ -65,7 +67,7 @@ class LeaseForwardingTest {
         ReadGate reads = done -> done.complete(1L);
         LeaseRenewals renewals = new LeaseRenewals(
                 lessor, reads, reads, (request, done) -> done.fail(EtcdError.STOPPED), System::nanoTime);
-        new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1), this::read).addTo(router);
+        new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1), this::read, responses).addTo(router);
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.restore();
         lessor.promote(System.nanoTime(), 0);
@@ -84,6 +86,20 @@ class LeaseForwardingTest {
 
         assertThat(timeToLive(true).status()).isEqualTo(200);
         assertThat(longReads).isOne();
+    }
+
+    @Test
+    void shouldRefuseKeysThatExceedTheMemoryForResponses() {
+        LeasedKey large = LeasedKey.of(ByteString.copyFrom(new byte[150_000]));
+        lessor.attach(LEASE, LeasedKey.of(KEY));
+        lessor.attach(LEASE, large);
+        lessor.attachedAll();
+        assertThat(timeToLive(true).status()).isEqualTo(LeaseForwarding.TOO_LARGE);
+        assertThat(timeToLive(false).status()).isEqualTo(200);
+
+        lessor.detach(LEASE, large);
+        assertThat(timeToLive(true).status()).isEqualTo(200);
+        assertThat(responses.bytesTaken()).isZero();
     }
 
     @Test

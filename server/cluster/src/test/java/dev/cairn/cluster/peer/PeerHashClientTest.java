@@ -136,7 +136,8 @@ class PeerHashClientTest {
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
         LeaseRenewals renewals = new LeaseRenewals(
                 lessor, reads, reads, (request, done) -> done.fail(EtcdError.STOPPED), System::nanoTime);
-        LeaseForwarding leases = new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1), Runnable::run);
+        LeaseForwarding leases = new LeaseForwarding(
+                lessor, reads, renewals, Duration.ofSeconds(1), Runnable::run, store.responseMemory());
         return pages.router(leases, () -> new StatusHandlers.Versions("", "", ""));
     }
 

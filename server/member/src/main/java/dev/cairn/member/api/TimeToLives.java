@@ -23,6 +23,15 @@ public final class TimeToLives {
     }
 
     /**
+     * The memory for the keys of a response. Every member knows their size, not only the leader.
+     *
+     * @param copies how often the caller holds the bytes of the keys at once
+     */
+    public static long responseBytes(Lessor lessor, LeaseTimeToLiveRequest request, int copies) {
+        return request.getKeys() ? lessor.listingBytes(request.getID(), copies) : 0;
+    }
+
+    /**
      * Returns the response without its header; null when keys are requested and not attached yet.
      *
      * @throws LeaseException NOT_PRIMARY
