@@ -160,14 +160,18 @@ final class Lease {
 
     int keyCount() {
         Object held = keys;
-        return held instanceof LeaseKeySet several ? several.size() : held == null ? 0 : 1;
+        if (held instanceof LeaseKeySet several) {
+            return several.size();
+        }
+        return held == null ? 0 : 1;
     }
 
     long keyBytes() {
         Object held = keys;
-        return held instanceof LeaseKeySet several
-                ? several.keyBytes()
-                : held instanceof ByteString only ? only.size() : 0;
+        if (held instanceof LeaseKeySet several) {
+            return several.keyBytes();
+        }
+        return held instanceof ByteString only ? only.size() : 0;
     }
 
     @Nullable

@@ -154,8 +154,7 @@ public final class LeaseService {
             Consumer<AuthInfo> permitted =
                     who -> timeToLive(request, call, caller.executor(), completion.after(response -> {
                         // The permissions by which the keys were checked have changed in the meantime. The age of the
-                        // caller's
-                        // token does not matter here.
+                        // caller's token does not matter here.
                         if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
                             completion.fail(EtcdError.AUTH_OLD_REVISION);
                         } else if (!access.mayListAttached(who, response.getKeysList())) {

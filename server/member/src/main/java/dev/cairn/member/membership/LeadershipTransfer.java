@@ -49,10 +49,9 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Transfers leadership if this member is the leader and another voter is connected. If the successor
-     * does not take over within two election timeouts, or hands back because it stops too, the next voter is tried.
-     * Blocks for at most the limit for the last voter, and after each transfer for half an election timeout, up to two
-     * seconds.
+     * Transfers leadership if this member is the leader and another voter is connected. If the successor does not take
+     * over within two election timeouts, or hands back because it stops too, the next voter is tried. The last one gets
+     * the whole limit. After each transfer, this blocks for half an election timeout, up to two seconds.
      *
      * @param successor chooses among the other voters; returns null if none is connected
      */
