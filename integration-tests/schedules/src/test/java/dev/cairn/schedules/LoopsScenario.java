@@ -47,7 +47,7 @@ final class LoopsScenario {
         if (schedule.oneIn(2)) {
             schedule.start("renewal", () -> {
                 member.put("c", 1);
-                member.awaitCommitted("c");
+                member.awaitConfirmation("c");
             });
         }
         schedule.awaitIdle();

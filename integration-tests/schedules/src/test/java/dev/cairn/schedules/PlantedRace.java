@@ -62,15 +62,6 @@ enum PlantedRace {
             "answers",
             new Edit(
                     Sources.MEMBER + "thread/DutyThread.java", "if (round() == 0 && !stopping) {", "if (!stopping) {")),
-    /** A renewal waits for an entry that was applied just before it began to wait. */
-    RENEWAL_LEFT_BEHIND(
-            Scenario.LOOPS,
-            1,
-            "answers",
-            new Edit(
-                    Sources.MEMBER + "loop/ReadIndexQueue.java",
-                    "} else if (status.appliedIndex() >= index) {",
-                    "} else if (false) {")),
     PROPOSAL_AFTER_STOP(
             Scenario.STOP,
             58,

@@ -117,9 +117,9 @@ final class SoleVoter {
         reads.awaitRound(expectCurrent("read " + name));
     }
 
-    /** The wait of a renewal at a leader that a quorum has just confirmed, which needs no round. */
-    void awaitCommitted(String name) {
-        reads.awaitConfirmedWithin(Long.MAX_VALUE, expectCurrent("renewal " + name));
+    /** The wait of a renewal at a leader that no quorum has confirmed lately. */
+    void awaitConfirmation(String name) {
+        reads.awaitConfirmedWithin(0, answers.expect("renewal " + name, index -> {}));
     }
 
     private Completion<Long> expectCurrent(String request) {

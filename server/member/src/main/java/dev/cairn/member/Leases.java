@@ -53,6 +53,7 @@ public final class Leases {
                 // Half of the successor's extension, which leaves room for a successor with a shorter timeout.
                 then -> replication.reads().awaitConfirmedWithin(electionNanos / 2, then),
                 replication.reads(),
+                replication.revocations()::contains,
                 proposer,
                 clock);
     }

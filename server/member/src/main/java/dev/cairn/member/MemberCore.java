@@ -159,6 +159,7 @@ public final class MemberCore {
                         replication.proposals(),
                         replication.control(),
                         replication.reads(),
+                        replication.revocations(),
                         replication.log(),
                         stateMachine.apply(),
                         replication.peers(),

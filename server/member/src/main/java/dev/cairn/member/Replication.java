@@ -7,6 +7,7 @@ import dev.cairn.member.loop.HeapShare;
 import dev.cairn.member.loop.LogLoop;
 import dev.cairn.member.loop.LogPins;
 import dev.cairn.member.loop.MeteredProposer;
+import dev.cairn.member.loop.PendingRevocations;
 import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.RaftControl;
 import dev.cairn.member.loop.RaftInbox;
@@ -43,6 +44,7 @@ public final class Replication {
     private final Proposer internalProposer;
     private final RaftControl control;
     private final ReadIndexQueue reads;
+    private final PendingRevocations revocations = new PendingRevocations();
     private final @Nullable Replica replica;
     private final LogLoop log;
 
@@ -129,6 +131,10 @@ public final class Replication {
 
     public RaftControl control() {
         return control;
+    }
+
+    PendingRevocations revocations() {
+        return revocations;
     }
 
     public ReadIndexQueue reads() {

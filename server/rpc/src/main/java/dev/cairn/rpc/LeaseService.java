@@ -173,6 +173,10 @@ public final class LeaseService {
             StreamObserver<?> call,
             Executor eventLoop,
             Completion<LeaseTimeToLiveResponse> completion) {
+        if (!lessor.isPrimary()) {
+            forward(request, completion);
+            return;
+        }
         Calls.runOn(TimeToLives.executorFor(lessor, request, readers), call, () -> {
             try (ResponseMemory.Share memory = responses.share()) {
                 memory.take(TimeToLives.responseBytes(lessor, request, 1));
@@ -223,9 +227,13 @@ public final class LeaseService {
                 Calls.runOn(lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers, call, () -> list(call));
             }
         };
-        // A leader that was paused may still have leases that its successor has revoked.
-        renewals.awaitLeadership(
-                permitted.after(index -> access.check(Operation.LEASE_LEASES, request, caller, permitted)));
+        Runnable check = () -> access.check(Operation.LEASE_LEASES, request, caller, permitted);
+        if (lessor.isPrimary()) {
+            // A leader that was paused may still have leases that its successor has revoked.
+            reads.await(permitted.after(index -> check.run()));
+        } else {
+            check.run();
+        }
     }
 
     private void list(StreamObserver<EncodedLeaseList> call) {
@@ -238,9 +246,7 @@ public final class LeaseService {
 
     /** The answer from this member's state; null when keys are requested and not attached yet. */
     private @Nullable LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) throws LeaseException {
-        if (lessor.isPrimary()) {
-            FailPoint.BEFORE_LOOKUP_WHEN_LEASE_TIME_TO_LIVE.hit();
-        }
+        FailPoint.BEFORE_LOOKUP_WHEN_LEASE_TIME_TO_LIVE.hit();
         LeaseTimeToLiveResponse.Builder response = TimeToLives.lookUp(lessor, request);
         return response == null ? null : response.setHeader(headers.current()).build();
     }

@@ -217,7 +217,12 @@ class ServicesTest {
         return new LeaseService(
                 lessor,
                 new LeaseRenewals(
-                        lessor, reads, reads, (request, done) -> done.fail(EtcdError.TIMEOUT), System::nanoTime),
+                        lessor,
+                        reads,
+                        reads,
+                        lease -> false,
+                        (request, done) -> done.fail(EtcdError.TIMEOUT),
+                        System::nanoTime),
                 new Leader(),
                 (request, completion) -> completion.fail(EtcdError.TIMEOUT),
                 reads,

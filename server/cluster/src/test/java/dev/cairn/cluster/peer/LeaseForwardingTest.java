@@ -66,7 +66,12 @@ class LeaseForwardingTest {
     void restoreLease() throws LeaseException {
         ReadGate reads = done -> done.complete(1L);
         LeaseRenewals renewals = new LeaseRenewals(
-                lessor, reads, reads, (request, done) -> done.fail(EtcdError.STOPPED), System::nanoTime);
+                lessor,
+                reads,
+                reads,
+                lease -> false,
+                (request, done) -> done.fail(EtcdError.STOPPED),
+                System::nanoTime);
         new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1), this::read, responses).addTo(router);
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.restore();

@@ -135,7 +135,12 @@ class PeerHashClientTest {
         PeerHandlers pages = new PeerHandlers(other, HASHES, reads, (id, token, done) -> {}, Runnable::run);
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
         LeaseRenewals renewals = new LeaseRenewals(
-                lessor, reads, reads, (request, done) -> done.fail(EtcdError.STOPPED), System::nanoTime);
+                lessor,
+                reads,
+                reads,
+                lease -> false,
+                (request, done) -> done.fail(EtcdError.STOPPED),
+                System::nanoTime);
         LeaseForwarding leases = new LeaseForwarding(
                 lessor, reads, renewals, Duration.ofSeconds(1), Runnable::run, store.responseMemory());
         return pages.router(leases, () -> new StatusHandlers.Versions("", "", ""));

@@ -8,6 +8,7 @@ import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongPredicate;
 
 /**
  * Renews leases while this member leads, for all callers: its own clients, and those of followers. Thread-safe; never
@@ -17,8 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * renewal arrived. A successor is elected after that heartbeat, and adds a whole election timeout to every lease. So
  * the lease lives for its TTL from the arrival on, even if this member has been deposed without knowing it.
  *
- * <p>A renewal also waits until this member has applied what it knows to be committed, since a follower may have
- * acknowledged the revocation of the lease.
+ * <p>The renewal of a living lease does not wait for the apply loop, because the lease could expire behind a long
+ * entry. It waits only if the log holds the revocation of its lease, which a follower may have acknowledged.
  */
 public final class LeaseRenewals {
     /** The most renewals that wait for the revocation of their lease. More fail with TOO_MANY_REQUESTS. */
@@ -27,15 +28,24 @@ public final class LeaseRenewals {
     private final Lessor lessor;
     private final ReadGate leadership;
     private final ReadGate reads;
+    private final LongPredicate revocationPending;
     private final Proposer proposer;
     private final NanoClock clock;
     private final AtomicInteger expired = new AtomicInteger();
 
     /**
-     * @param leadership waits for the two conditions above; at once while heartbeats are answered in time
+     * @param leadership waits for the quorum; at once while heartbeats are answered in time
+     * @param revocationPending whether the log holds a revocation of a lease that is not applied here
      * @param proposer clears checkpoints
      */
-    public LeaseRenewals(Lessor lessor, ReadGate leadership, ReadGate reads, Proposer proposer, NanoClock clock) {
+    public LeaseRenewals(
+            Lessor lessor,
+            ReadGate leadership,
+            ReadGate reads,
+            LongPredicate revocationPending,
+            Proposer proposer,
+            NanoClock clock) {
+        this.revocationPending = revocationPending;
         this.lessor = lessor;
         this.leadership = leadership;
         this.reads = reads;
@@ -45,23 +55,15 @@ public final class LeaseRenewals {
 
     /** Completes with RENEWED, UNKNOWN or NOT_PRIMARY. Fails as a read or a proposal does, but not by a new leader. */
     public void renew(long lease, Completion<Renewal> then) {
-        renewAfter(leadership, false, lease, then);
+        renewAfter(revocationPending.test(lease), lease, then);
     }
 
-    /** Completes once this member's list of leases is as recent as a renewal needs it; at once on a follower. */
-    public void awaitLeadership(Completion<Long> then) {
-        if (lessor.isPrimary()) {
-            leadership.await(then);
-        } else {
-            then.complete(0L);
-        }
-    }
-
-    private void renewAfter(ReadGate gate, boolean linearizable, long lease, Completion<Renewal> then) {
+    private void renewAfter(boolean linearizable, long lease, Completion<Renewal> then) {
         if (!lessor.isPrimary()) {
             then.complete(Renewal.NOT_PRIMARY);
             return;
         }
+        ReadGate gate = linearizable ? reads : leadership;
         gate.await(Completion.of(index -> renewNow(linearizable, lease, then), error -> {
             if (error == EtcdError.LEADER_CHANGED) {
                 then.complete(Renewal.NOT_PRIMARY);
@@ -79,8 +81,8 @@ public final class LeaseRenewals {
                 if (linearizable) {
                     then.complete(renewal);
                 } else {
-                    // A successor may have granted the lease.
-                    renewAfter(reads, true, lease, then);
+                    // The grant may not be applied here yet, or a successor may have granted the lease.
+                    renewAfter(true, lease, then);
                 }
             }
             case EXPIRED -> awaitRevocation(lease, then);

@@ -61,6 +61,7 @@ public final class RaftLoop implements Duty {
             Proposals proposals,
             RaftControl control,
             ReadIndexQueue reads,
+            PendingRevocations revocations,
             LogLoop log,
             ApplyLoop apply,
             PeerSender peers,
@@ -161,7 +162,9 @@ public final class RaftLoop implements Duty {
             work++;
         }
         heartbeats.publish();
-        parts.reads().applied(parts.apply().appliedIndex());
+        long applied = parts.apply().appliedIndex();
+        parts.revocations().applied(applied);
+        parts.reads().applied(applied);
         return work;
     }
 
@@ -383,6 +386,9 @@ public final class RaftLoop implements Duty {
             parts.reads().granted(read.requestContext(), read.index());
         }
         if (softState.role() == RaftRole.LEADER) {
+            if (ready.storageAppend() != null) {
+                parts.revocations().appended(ready.storageAppend().entries());
+            }
             FailPoint.RAFT_BEFORE_LEADER_SEND.hit();
         }
         if (!ready.messages().isEmpty()) {

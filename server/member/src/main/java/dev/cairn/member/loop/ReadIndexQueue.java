@@ -37,7 +37,8 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
     private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private record Waiting(Completion<Long> completion, long deadlineNanos, Executor executor) {}
+    /** @param readsStore whether it must also wait until the index of its round is applied */
+    private record Waiting(Completion<Long> completion, boolean readsStore, long deadlineNanos, Executor executor) {}
 
     private record Granted(long index, List<Waiting> batch) {}
 
@@ -110,54 +111,34 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
 
     /** Like {@link #await}, but also the only member asks its Raft loop. So this read shows that the loop runs. */
     public void awaitRound(Completion<Long> completion) {
-        Waiting waiting = admit(completion);
-        if (waiting == null) {
+        enqueue(completion, true);
+    }
+
+    /**
+     * Completes at once if a quorum has confirmed this member as leader within the given time, otherwise after a round.
+     * Unlike {@link #await}, it does not wait for the apply loop.
+     */
+    public void awaitConfirmedWithin(long nanos, Completion<Long> completion) {
+        if (status.isSoloLeader() || status.isConfirmedWithin(nanos)) {
+            completion.complete(status.appliedIndex());
+        } else {
+            enqueue(completion, false);
+        }
+    }
+
+    private void enqueue(Completion<Long> completion, boolean readsStore) {
+        if (held.incrementAndGet() > HELD_MAX) {
+            held.decrementAndGet();
+            completion.fail(EtcdError.TOO_MANY_REQUESTS);
             return;
         }
+        Waiting waiting = new Waiting(completion, readsStore, clock.nanos() + timeoutNanos, readExecutor.get());
         queue.add(waiting);
         wakeForRound();
         // The flag is read after the read was added, so either this thread or the one that stops fails it.
         if (stopped && queue.remove(waiting)) {
             fail(List.of(waiting), EtcdError.STOPPED);
         }
-    }
-
-    /**
-     * Like {@link #await}, but without a round if a quorum has confirmed this member as leader within the given time.
-     * The store may then lack what a successor has acknowledged within that time.
-     */
-    public void awaitConfirmedWithin(long nanos, Completion<Long> completion) {
-        if (status.isSoloLeader() || !status.isConfirmedWithin(nanos)) {
-            await(completion);
-            return;
-        }
-        long index = status.committedIndex();
-        if (status.appliedIndex() >= index) {
-            completion.complete(index);
-            return;
-        }
-        Waiting waiting = admit(completion);
-        if (waiting == null) {
-            return;
-        }
-        Granted alone = new Granted(index, List.of(waiting));
-        granted.add(alone);
-        if (stopped && granted.remove(alone)) {
-            fail(alone.batch(), EtcdError.STOPPED);
-        } else if (status.appliedIndex() >= index) {
-            // The Raft loop may have got the apply loop's report before the read was added.
-            wake.run();
-        }
-    }
-
-    /** Returns null if the read has failed because too many are held. */
-    private @Nullable Waiting admit(Completion<Long> completion) {
-        if (held.incrementAndGet() > HELD_MAX) {
-            held.decrementAndGet();
-            completion.fail(EtcdError.TOO_MANY_REQUESTS);
-            return null;
-        }
-        return new Waiting(completion, clock.nanos() + timeoutNanos, readExecutor.get());
     }
 
     /** Returns the context of the ReadIndex request to send now; null when none is due. Raft loop only. */
@@ -185,10 +166,19 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
 
     /** The leader has answered a round: its reads may be answered once this index is applied. Raft loop only. */
     void granted(ByteString context, long index) {
-        if (roundContexts.contains(context) && !inRound.isEmpty()) {
-            granted.add(new Granted(index, inRound));
-            inRound = List.of();
+        if (!roundContexts.contains(context)) {
+            return;
         }
+        List<Waiting> reads = new ArrayList<>(inRound.size());
+        List<Waiting> confirmations = new ArrayList<>();
+        for (Waiting waiting : inRound) {
+            (waiting.readsStore() ? reads : confirmations).add(waiting);
+        }
+        inRound = List.of();
+        if (!reads.isEmpty()) {
+            granted.add(new Granted(index, reads));
+        }
+        answer(new Granted(status.appliedIndex(), confirmations));
     }
 
     /** All entries up to the index are applied. Raft loop only. */

@@ -81,7 +81,8 @@ public final class LeadershipTransfer {
             untried.remove(next);
             // The core abandons a transfer after an election timeout, so only the last one gets the whole limit.
             Duration brief = Duration.ofMillis(Math.min(2 * electionMillis, limit.toMillis()));
-            if (transfer(next, successor.apply(untried) == null ? limit : brief) || !status.isLeader()) {
+            boolean last = successor.apply(untried) == null;
+            if (transfer(next, last ? limit : brief) || !status.isLeader()) {
                 linger(electionMillis);
             }
         } while (status.isLeader() && !untried.isEmpty());

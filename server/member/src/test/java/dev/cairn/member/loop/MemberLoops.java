@@ -72,6 +72,7 @@ public final class MemberLoops {
             MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()).withoutCompression());
     public final Cluster cluster = new Cluster(new MemberIdentity(1, ID), store);
     public final MemoryRaftStorage storage = new MemoryRaftStorage();
+    public final PendingRevocations revocations = new PendingRevocations();
     public final StatusBoard status;
     public final WalWriter wal;
     public final Proposals proposals;
@@ -136,7 +137,16 @@ public final class MemberLoops {
         apply = new ApplyLoop(
                 applier, appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, setup.wakeApply);
         RaftLoop.Parts parts = new RaftLoop.Parts(
-                status, inbox, proposals, control, reads, log, apply, setup.peers, (role, leader, term) -> {});
+                status,
+                inbox,
+                proposals,
+                control,
+                reads,
+                revocations,
+                log,
+                apply,
+                setup.peers,
+                (role, leader, term) -> {});
         raft = new RaftLoop(
                 ID,
                 new RaftNode(config.build()),

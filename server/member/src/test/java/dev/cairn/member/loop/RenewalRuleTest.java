@@ -2,7 +2,6 @@ package dev.cairn.member.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
@@ -13,7 +12,9 @@ import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.cairn.proto.etcdserverpb.RequestHeader;
+import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import java.io.IOException;
@@ -56,6 +57,7 @@ class RenewalRuleTest {
                 lessor,
                 then -> member.loops.reads.awaitConfirmedWithin(WINDOW_TICKS * PairedMember.TICK_NANOS, then),
                 member.loops.reads,
+                member.loops.revocations::contains,
                 member.loops.proposals,
                 setup.clock);
         member.tick(1);
@@ -111,21 +113,47 @@ class RenewalRuleTest {
     }
 
     @Test
-    void shouldWaitForCommittedEntriesWithoutARound() throws IOException {
-        member.loops.proposals.propose(
-                InternalRaftRequest.newBuilder().setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"))),
-                Completion.of(applied -> {}, error -> {}));
-        member.settle();
-        member.loops.inbox.deliver(fromOther(MessageType.APP_RESP).index(3).build());
-        member.loops.raft.doWork(member.now);
-        member.sent.clear();
+    void shouldNotWaitForTheApplyLoop() throws IOException {
+        commitWithoutApplying(revocationOf(LEASE + 1));
+        renew(LEASE);
+
+        assertThat(outcomes).containsExactly(Renewal.State.RENEWED);
+    }
+
+    @Test
+    void shouldNotWaitForTheApplyLoopAfterASilence() throws IOException {
+        member.tick(WINDOW_TICKS + 1);
+        commitWithoutApplying(revocationOf(LEASE + 1));
         renew(LEASE);
         member.loops.raft.doWork(member.now);
         assertThat(outcomes).isEmpty();
 
-        member.settle();
+        receiveWithoutApplying(responseToLastHeartbeat());
         assertThat(outcomes).containsExactly(Renewal.State.RENEWED);
-        assertThat(member.sent).noneMatch(message -> message.type() == MessageType.HEARTBEAT);
+    }
+
+    @Test
+    void shouldWaitForARevocationThatAFollowerMayHaveAcknowledged() throws IOException, LeaseException {
+        commitWithoutApplying(revocationOf(LEASE));
+        renew(LEASE);
+        member.loops.raft.doWork(member.now);
+        receiveWithoutApplying(responseToLastHeartbeat());
+        assertThat(outcomes).isEmpty();
+
+        lessor.revoke(LEASE);
+        member.settle();
+        assertThat(outcomes).containsExactly(Renewal.State.UNKNOWN);
+        assertThat(member.loops.revocations.contains(LEASE)).isFalse();
+    }
+
+    @Test
+    void shouldRenewAfterARevocationThatWasRefused() throws IOException {
+        commitWithoutApplying(revocationOf(LEASE));
+        renew(LEASE);
+        member.settle();
+        member.receive(responseToLastHeartbeat());
+
+        assertThat(outcomes).containsExactly(Renewal.State.RENEWED);
     }
 
     @Test
@@ -152,6 +180,25 @@ class RenewalRuleTest {
 
         lessor.demote();
         assertThat(outcomes).hasSize(10_000).containsOnly(Renewal.State.NOT_PRIMARY);
+    }
+
+    private static InternalRaftRequest revocationOf(long lease) {
+        return InternalRaftRequest.newBuilder()
+                .setHeader(RequestHeader.newBuilder().setID(1))
+                .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease))
+                .build();
+    }
+
+    /** The other voter forwards the request. The loops apply it to a lessor of their own, not to that of the test. */
+    private void commitWithoutApplying(InternalRaftRequest request) throws IOException {
+        member.receive(fromOther(MessageType.PROP).term(0).entries(List.of(Entry.proposal(request.toByteString()))));
+        receiveWithoutApplying(fromOther(MessageType.APP_RESP).index(3));
+        assertThat(member.loops.status.committedIndex()).isGreaterThan(member.loops.status.appliedIndex());
+    }
+
+    private void receiveWithoutApplying(Message.Builder message) {
+        member.loops.inbox.deliver(message.build());
+        member.loops.raft.doWork(member.now);
     }
 
     private void renew(long lease) {

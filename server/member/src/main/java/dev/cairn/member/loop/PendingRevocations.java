@@ -1,0 +1,57 @@
+package dev.cairn.member.loop;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The leases whose revocation this member has appended as leader, and not applied yet. A follower may have applied and
+ * acknowledged it already. Bounded by the entries of the log that are not applied.
+ */
+public final class PendingRevocations {
+    /** The index of the last revocation of each lease. Written by the Raft loop. */
+    private final ConcurrentHashMap<Long, Long> indexes = new ConcurrentHashMap<>();
+
+    /** Any thread. */
+    public boolean contains(long lease) {
+        return indexes.containsKey(lease);
+    }
+
+    /** Call before the entries are sent to any member. */
+    void appended(List<Entry> entries) {
+        for (Entry entry : entries) {
+            if (entry.type() == EntryType.NORMAL) {
+                addIfRevocation(entry);
+            }
+        }
+    }
+
+    /** All entries up to the index are applied. */
+    void applied(long index) {
+        if (!indexes.isEmpty()) {
+            indexes.values().removeIf(pending -> pending <= index);
+        }
+    }
+
+    /** Skips all other fields, so the cost does not depend on the size of the request. */
+    private void addIfRevocation(Entry entry) {
+        CodedInputStream in = entry.data().newCodedInput();
+        try {
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                if (WireFormat.getTagFieldNumber(tag) == InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER) {
+                    indexes.put(LeaseRevokeRequest.parseFrom(in.readBytes()).getID(), entry.index());
+                    return;
+                }
+                in.skipField(tag);
+            }
+        } catch (IOException e) {
+            // A malformed entry revokes nothing. The apply loop reports it.
+        }
+    }
+}
