@@ -51,7 +51,7 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
     private final AtomicInteger held = new AtomicInteger();
     private final Runnable wake;
 
-    /** Nearly in the order of the indexes. The thread that removes an element completes its reads. */
+    /** In the order of the rounds. The thread that removes an element completes its reads. */
     private final Queue<Granted> granted = new ConcurrentLinkedQueue<>();
 
     /**

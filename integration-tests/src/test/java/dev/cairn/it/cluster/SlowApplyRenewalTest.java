@@ -1,0 +1,45 @@
+package dev.cairn.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.it.process.FailPointControl;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: a leader whose apply loop is behind renews leases at once, except one that a follower has revoked. Method: a
+ * fail point delays the revocation on the leader, for less time than the watchdog allows.
+ */
+@Tag("cluster")
+@Timeout(180)
+class SlowApplyRenewalTest {
+    private static final long TTL = 600;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void shouldRenewAllButTheRevokedLease() {
+        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
+            int leading = group.awaitLeader();
+            try (Client leader = new Client(group.member(leading));
+                    Client follower = new Client(group.member((leading + 1) % 3))) {
+                long living = leader.grant(TTL);
+                long revoked = leader.grant(TTL);
+                long revision = leader.put("key", "value", revoked);
+                assertThat(follower.keepAlive(living)).isEqualTo(TTL);
+                FailPointControl.set(group.member(leading), "beforeApplyOneEntryNormal", "1*sleep(\"4s\")");
+
+                follower.revoke(revoked);
+
+                assertThat(follower.keepAlive(living)).isEqualTo(TTL);
+                assertThat(leader.revision()).as("the leader is still behind").isEqualTo(revision);
+                assertThat(follower.keepAlive(revoked)).isZero();
+            }
+        }
+    }
+}
