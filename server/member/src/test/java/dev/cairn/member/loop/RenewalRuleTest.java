@@ -12,6 +12,7 @@ import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.RequestHeader;
 import dev.cairn.raft.message.Entry;
@@ -144,6 +145,21 @@ class RenewalRuleTest {
         member.settle();
         assertThat(outcomes).containsExactly(Renewal.State.UNKNOWN);
         assertThat(member.loops.revocations.contains(LEASE)).isFalse();
+    }
+
+    @Test
+    void shouldWaitForAGrantThatIsNotApplied() throws IOException, LeaseException {
+        commitWithoutApplying(InternalRaftRequest.newBuilder()
+                .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE + 1).setTTL(60))
+                .build());
+        renew(LEASE + 1);
+        member.loops.raft.doWork(member.now);
+        receiveWithoutApplying(responseToLastHeartbeat());
+        assertThat(outcomes).isEmpty();
+
+        lessor.grant(LEASE + 1, 60, member.now);
+        member.settle();
+        assertThat(outcomes).containsExactly(Renewal.State.RENEWED);
     }
 
     @Test
