@@ -147,6 +147,7 @@ class DiagnosisTest {
                 group.makeLeader(leader);
             }
             assertThat(doctor(group).out()).as("planned hand-overs").doesNotContain("[frequent-elections]");
+            soon(() -> assertThat(events(group)).anyMatch(text -> text.startsWith("m0 leads in term")));
 
             group.signal(1, "STOP");
             assertThat(group.ctl(0, "--command-timeout=2s", "put", "a", "b").exit())
@@ -160,8 +161,7 @@ class DiagnosisTest {
 
     private static void assertHistory(Group group) {
         assertThat(events(group))
-                .containsSubsequence("m0 is no longer the leader", "Lost contact with m2", "m0 started")
-                .anyMatch(text -> text.startsWith("m0 leads in term"));
+                .containsSubsequence("m0 is no longer the leader", "Lost contact with m2", "m0 started");
         soon(() -> assertThat(
                         ask(group, 0, admin -> admin.timeline(TimelineRequest.getDefaultInstance()))
                                 .getMembersList()

@@ -47,6 +47,11 @@ public final class EventLog {
             return members.stream().filter(each -> each.id() == id).findAny().orElse(null);
         }
 
+        /** A leader may lose its term and win another between two observations. */
+        boolean hasOtherLeadershipThan(State earlier) {
+            return leader != 0 && (leader != earlier.leader || term != earlier.term);
+        }
+
         String name(long id) {
             Member member = member(id);
             return Texts.name(id, member == null ? "" : member.name());
@@ -87,7 +92,7 @@ public final class EventLog {
         // Before its start, a member may not know the leader's name. Nor does it know when the election was.
         if (before.current() && now.leader() == 0 && before.leader() != 0) {
             add(Kind.ELECTION, before.name(before.leader()) + " is no longer the leader");
-        } else if (before.current() && now.leader() != 0 && now.leader() != before.leader()) {
+        } else if (before.current() && now.hasOtherLeadershipThan(before)) {
             add(Kind.ELECTION, now.name(now.leader()) + " leads in term " + now.term());
         }
         before = now;

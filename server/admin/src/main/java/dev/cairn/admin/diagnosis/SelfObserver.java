@@ -133,11 +133,13 @@ public final class SelfObserver {
         long wallMillis = System.currentTimeMillis();
         Roster roster = Roster.of(replication.cluster());
         Watchdog.Stall stalled = stall.get();
+        // The Raft loop publishes a term after its leader. In this order, an old leader never appears with a new term.
+        long term = status.term();
         events.observe(
                 new EventLog.State(
                         published.isDone(),
                         status.leader(),
-                        status.term(),
+                        term,
                         roster.members(),
                         alarms.list(AlarmType.NONE),
                         ids(roster.members(), replication.peers()::isActive),

@@ -17,6 +17,7 @@ class EventLogTest {
     private final List<Member> members = new ArrayList<>(List.of(member(1, "a", false), member(2, "b", false)));
     private boolean current = true;
     private long leader = 1;
+    private long term = 5;
     private List<AlarmMember> alarms = List.of();
     private Set<Long> connected = Set.of(2L);
     private Set<Long> repairing = Set.of();
@@ -28,7 +29,8 @@ class EventLogTest {
     /** Returns the texts of the new events. */
     private List<String> observe() {
         int known = log.events().size();
-        log.observe(new EventLog.State(current, leader, 5, List.copyOf(members), alarms, connected, "", repairing), 0);
+        log.observe(
+                new EventLog.State(current, leader, term, List.copyOf(members), alarms, connected, "", repairing), 0);
         return log.events().stream().skip(known).map(ClusterEvent::getText).toList();
     }
 
@@ -66,6 +68,14 @@ class EventLogTest {
         members.set(1, member(3, "b", false));
         repairing = Set.of();
         assertThat(observe()).containsExactly("b is repaired and votes again");
+    }
+
+    @Test
+    void shouldRecordAnElectionThatTheSameLeaderWins() {
+        observe();
+        term = 7;
+        assertThat(observe()).containsExactly("a leads in term 7");
+        assertThat(observe()).isEmpty();
     }
 
     @Test
