@@ -18,8 +18,9 @@ import java.util.function.LongPredicate;
  * renewal arrived. A successor is elected after that heartbeat, and adds a whole election timeout to every lease. So
  * the lease lives for its TTL from the arrival on, even if this member has been deposed without knowing it.
  *
- * <p>A renewal does not wait for the apply loop, because its lease could expire during a long entry. It waits only
- * if the log holds the revocation of its lease, which a follower may have acknowledged.
+ * <p>The renewal of a live lease does not wait for the apply loop, because the lease could expire during a long entry.
+ * It waits if the log holds the revocation of the lease, which a follower may have acknowledged, and if the lease is
+ * unknown, expired or has a checkpoint.
  */
 public final class LeaseRenewals {
     /** The most renewals that wait for the revocation of their lease. More fail with TOO_MANY_REQUESTS. */

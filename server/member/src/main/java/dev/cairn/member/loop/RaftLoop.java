@@ -162,9 +162,7 @@ public final class RaftLoop implements Duty {
             work++;
         }
         heartbeats.publish();
-        long applied = parts.apply().appliedIndex();
-        parts.revocations().applied(applied);
-        parts.reads().applied(applied);
+        parts.reads().applied(parts.apply().appliedIndex());
         return work;
     }
 
@@ -198,6 +196,7 @@ public final class RaftLoop implements Duty {
                 if (!parts.status().isSoloLeader()) {
                     publishSolo();
                 }
+                parts.revocations().applied(lastIndex(applied.batch()));
                 retention.onApplied(lastIndex(applied.batch()), confState, nowNanos);
             }
         }
