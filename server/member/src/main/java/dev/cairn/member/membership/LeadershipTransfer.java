@@ -51,9 +51,10 @@ public final class LeadershipTransfer {
     /**
      * Transfers leadership if this member is the leader and another voter is connected. If the successor does not take
      * over within two election timeouts, or hands back because it stops too, the next voter is tried. The last one gets
-     * the whole limit. After each transfer, this blocks for half an election timeout, up to two seconds.
+     * the rest of the limit. After each transfer, this blocks for half an election timeout, up to two seconds.
      *
      * @param successor chooses among the other voters; returns null if none is connected
+     * @param limit for all attempts together
      */
     public void handOver(Function<List<Member>, @Nullable Member> successor, Duration limit, long electionMillis) {
         long self = cluster.localId();
@@ -72,6 +73,8 @@ public final class LeadershipTransfer {
             return;
         }
         List<Member> untried = new ArrayList<>(others);
+        long deadlineNanos = System.nanoTime() + limit.toNanos();
+        long briefNanos = TimeUnit.MILLISECONDS.toNanos(2 * electionMillis);
         do {
             Member next = successor.apply(untried);
             if (next == null) {
@@ -79,16 +82,16 @@ public final class LeadershipTransfer {
                 return;
             }
             untried.remove(next);
-            // The core abandons a transfer after an election timeout, so only the last one gets the whole limit.
-            Duration brief = Duration.ofMillis(Math.min(2 * electionMillis, limit.toMillis()));
+            // The core abandons a transfer after an election timeout, so only the last one gets more time.
+            long restNanos = deadlineNanos - System.nanoTime();
             boolean last = successor.apply(untried) == null;
-            if (transfer(next, last ? limit : brief) || !status.isLeader()) {
+            if (transfer(next, last ? restNanos : Math.min(briefNanos, restNanos)) || !status.isLeader()) {
                 linger(electionMillis);
             }
-        } while (status.isLeader() && !untried.isEmpty());
+        } while (status.isLeader() && !untried.isEmpty() && deadlineNanos - System.nanoTime() > 0);
     }
 
-    private boolean transfer(Member next, Duration limit) {
+    private boolean transfer(Member next, long limitNanos) {
         long self = cluster.localId();
         LOG.atInfo()
                 .setMessage("leadership transfer starting")
@@ -100,7 +103,7 @@ public final class LeadershipTransfer {
         raft.transferLeadership(next.id(), Completion.of(leader -> done.complete(true), error -> done.complete(false)));
         boolean moved = false;
         try {
-            moved = done.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            moved = done.get(limitNanos, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Goal: a member that stops does not exit as the leader while another voter can lead. */
 class LeadershipTransferTest {
     private static final long SELF = 1;
+    private static final Duration LONG = Duration.ofMinutes(1);
 
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
 
@@ -45,21 +46,27 @@ class LeadershipTransferTest {
 
     @Test
     void shouldTryAnotherVoterIfTheSuccessorDoesNotAnswer() {
-        assertThat(successors(Set.of(), Set.of(2L))).containsExactly(2L, 3L);
+        assertThat(successors(Set.of(), Set.of(2L), LONG, 0)).containsExactly(2L, 3L);
+    }
+
+    @Test
+    void shouldTryNoOtherVoterAfterTheLimit() {
+        assertThat(successors(Set.of(), Set.of(2L, 3L), Duration.ofMillis(10), 1000))
+                .containsExactly(2L);
     }
 
     private List<Long> successors(Set<Long> handingBack) {
-        return successors(handingBack, Set.of());
+        return successors(handingBack, Set.of(), LONG, 0);
     }
 
-    private List<Long> successors(Set<Long> handingBack, Set<Long> frozen) {
+    private List<Long> successors(Set<Long> handingBack, Set<Long> frozen, Duration limit, long electionMillis) {
         Cluster cluster = new Cluster(new MemberIdentity(9, SELF), store);
         for (long id = SELF; id <= 3; id++) {
             cluster.add(new Member(id, List.of("http://h:" + id), false, "m" + id, List.of()));
         }
         Group group = new Group(handingBack, frozen);
         new LeadershipTransfer(cluster, group, group)
-                .handOver(voters -> voters.isEmpty() ? null : voters.get(0), Duration.ofSeconds(1), 0);
+                .handOver(voters -> voters.isEmpty() ? null : voters.get(0), limit, electionMillis);
         return group.successors;
     }
 
