@@ -56,7 +56,12 @@ public final class LeaseRenewals {
 
     /** Completes with RENEWED, UNKNOWN or NOT_PRIMARY. Fails as a read or a proposal does, but not by a new leader. */
     public void renew(long lease, Completion<Renewal> then) {
-        renewAfter(revocationPending.test(lease), lease, then);
+        boolean pending = revocationPending.test(lease);
+        if (pending) {
+            // The revocation may be refused, so the lease must not expire during the wait. Only the answer waits.
+            lessor.renew(lease, clock.nanos());
+        }
+        renewAfter(pending, lease, then);
     }
 
     private void renewAfter(boolean linearizable, long lease, Completion<Renewal> then) {

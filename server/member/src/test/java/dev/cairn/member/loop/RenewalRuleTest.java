@@ -173,6 +173,19 @@ class RenewalRuleTest {
     }
 
     @Test
+    void shouldNotLetALeaseExpireWhileItsRenewalWaitsForARefusedRevocation() throws IOException, LeaseException {
+        lessor.grant(LEASE + 1, 2, member.now);
+        tickWithContact(18);
+        commitWithoutApplying(revocationOf(LEASE + 1));
+        renew(LEASE + 1);
+        member.now += 3 * PairedMember.TICK_NANOS;
+        member.settle();
+        member.receive(responseToLastHeartbeat());
+
+        assertThat(outcomes).containsExactly(Renewal.State.RENEWED);
+    }
+
+    @Test
     void shouldAskTheQuorumBeforeItCallsALeaseUnknown() throws IOException {
         renew(LEASE + 1);
         member.settle();
@@ -185,10 +198,7 @@ class RenewalRuleTest {
     @Test
     void shouldBoundTheRenewalsThatWaitForARevocation() throws IOException, LeaseException {
         lessor.grant(LEASE + 1, 2, member.now);
-        for (int i = 0; i < 21; i++) {
-            member.tick(1);
-            member.receive(responseToLastHeartbeat());
-        }
+        tickWithContact(21);
         for (int i = 0; i <= 10_000; i++) {
             renew(LEASE + 1);
         }
@@ -196,6 +206,13 @@ class RenewalRuleTest {
 
         lessor.demote();
         assertThat(outcomes).hasSize(10_000).containsOnly(Renewal.State.NOT_PRIMARY);
+    }
+
+    private void tickWithContact(int ticks) throws IOException {
+        for (int i = 0; i < ticks; i++) {
+            member.tick(1);
+            member.receive(responseToLastHeartbeat());
+        }
     }
 
     private static InternalRaftRequest revocationOf(long lease) {
