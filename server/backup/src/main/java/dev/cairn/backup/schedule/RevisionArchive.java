@@ -321,9 +321,10 @@ final class RevisionArchive {
         long created = Math.max(clock.millis(), last != null && last.after() == after ? last.created() + 1 : 0);
         SegmentHeader header = new SegmentHeader(cluster, member, lineId, after, created);
         lastCreated = header;
+        // Before the file exists. Otherwise an upload takes it for closed, and reports its later revisions as uploaded.
+        openFile = directory.segment(header);
         SegmentWriter opened = SegmentWriter.create(directory, header);
         segment = opened;
-        openFile = opened.file();
         rollWanted = false;
         segmentHolds = false;
         leases.clear();
