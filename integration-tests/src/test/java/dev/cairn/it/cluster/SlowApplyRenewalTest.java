@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: a leader whose apply loop is behind renews leases at once, but not a lease whose revocation a follower has
- * acknowledged. Method: a fail point delays the revocation on the leader, for less time than the watchdog allows.
+ * Goal: a slow apply loop on the leader delays no renewal of a live lease, and a revoked lease is not renewed. Method:
+ * a fail point delays a revocation on the leader, for less time than the watchdog allows.
  */
 @Tag("cluster")
 @Timeout(180)
