@@ -517,15 +517,6 @@
             </palantirJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
@@ -542,6 +533,33 @@
       <properties>
         <groups>!slow &amp; !long</groups>
       </properties>
+    </profile>
+    <profile>
+      <!-- A build that skips the check, such as that of the image, does not download the formatter. -->
+      <id>format</id>
+      <activation>
+        <property>
+          <name>spotless.check.skip</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- The bug finder needs JDK 21 to run. Its exports stand in .mvn/jvm.config. -->
