@@ -28,6 +28,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -123,6 +124,28 @@ class RevisionArchiveTest {
         long revision = fixture.store.currentRevision();
         assertThat(fixture.restored(revision).at(revision).keySet())
                 .isEqualTo(fixture.history().at(revision).keySet());
+    }
+
+    /** An upload lists the directory and then asks for the open segment. It takes every other file for complete. */
+    @Test
+    void shouldReportASegmentAsOpenAsSoonAsItsFileExists() throws Exception {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        for (int round = 0; round < 20; round++) {
+            archive.rollSegment();
+            archive.work();
+            assertThat(archive.openFile()).isNull();
+            int closed = fixture.directory.segments().size();
+            fixture.put("key", 0);
+            CompletableFuture<Void> work = CompletableFuture.runAsync(archive::work);
+            List<Segment> listed;
+            do {
+                listed = fixture.directory.segments();
+            } while (listed.size() == closed && !work.isDone());
+            Path open = archive.openFile();
+            work.get();
+            assertThat(open).isEqualTo(fixture.directory.segments().get(closed).file());
+        }
     }
 
     @Test
@@ -299,7 +322,7 @@ class RevisionArchiveTest {
             Files.delete(segment.file());
         }
         fixture.pass(Duration.ofSeconds(1));
-        Files.delete(java.util.Objects.requireNonNull(archive.openFile()));
+        Files.delete(Objects.requireNonNull(archive.openFile()));
         fixture.write(10);
         archive.work();
         archive.work();
