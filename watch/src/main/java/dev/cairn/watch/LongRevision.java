@@ -79,7 +79,8 @@ final class LongRevision {
         Revision from = begin;
         if (from != null && events > 0) {
             int count = scanned;
-            parts.add(new ResponsePart(events, bytes, () -> read(from, count)));
+            int wanted = events;
+            parts.add(new ResponsePart(wanted, bytes, () -> read(from, count, wanted)));
         }
         begin = null;
         scanned = 0;
@@ -88,7 +89,7 @@ final class LongRevision {
         bytes = 0;
     }
 
-    private ByteString read(Revision from, int count) {
+    private ByteString read(Revision from, int count, int wanted) {
         List<ByteString> encoded = new ArrayList<>();
         try {
             log.readWithin(from, count, event -> {
@@ -98,7 +99,10 @@ final class LongRevision {
                 }
             });
         } catch (KvException e) {
-            return ByteString.EMPTY;
+            encoded.clear();
+        }
+        if (encoded.size() != wanted) {
+            throw new IllegalStateException("events were compacted while they were sent");
         }
         return ByteString.copyFrom(encoded);
     }

@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -20,6 +21,12 @@ import java.util.List;
  */
 final class ResponseFormat {
     private static final int LENGTH_DELIMITED = 2;
+
+    /** The tag of field 2047, which responses do not have, so clients skip it. */
+    private static final byte[] PADDING_TAG = {(byte) 0xfa, 0x7f};
+
+    /** A varint of fixed width, because with the shortest form some total lengths are impossible. */
+    private static final int PADDING_LENGTH_BYTES = 5;
 
     private final HeaderSource headers;
 
@@ -55,6 +62,17 @@ final class ResponseFormat {
     /** The fields that precede the events. */
     ByteString eventsHead(long revision, long watchId, boolean fragment) {
         return head(revision, watchId, false, false, 0, "", fragment);
+    }
+
+    /** A field of exactly this size, in place of omitted previous values. Each of those has at least 11 bytes. */
+    static ByteString padding(int size) {
+        byte[] bytes = Arrays.copyOf(PADDING_TAG, size);
+        int length = size - PADDING_TAG.length - PADDING_LENGTH_BYTES;
+        for (int i = 0; i < PADDING_LENGTH_BYTES; i++) {
+            int more = i < PADDING_LENGTH_BYTES - 1 ? 0x80 : 0;
+            bytes[PADDING_TAG.length + i] = (byte) (((length >>> (7 * i)) & 0x7f) | more);
+        }
+        return UnsafeByteOperations.unsafeWrap(bytes);
     }
 
     private static EncodedResponse control(ByteString head) {

@@ -17,7 +17,10 @@ final class ResponsePart {
     /** The waiting responses that contain this part; null if its bytes are not in memory. */
     private final @Nullable AtomicInteger holders;
 
-    /** @param source creates the bytes; may be called more than once, on the stream's executor */
+    /**
+     * @param source creates the bytes; may be called more than once, on the stream's executor. They are shorter than
+     *     {@code size} if previous values were compacted meanwhile
+     */
     ResponsePart(int events, int size, Supplier<ByteString> source) {
         this(events, size, source, null);
     }
@@ -56,14 +59,11 @@ final class ResponsePart {
     }
 
     /**
-     * @throws IllegalStateException when the bytes can no longer be created because the history was compacted; the
-     *     stream then ends
+     * @throws IllegalStateException when the events were compacted; the stream then ends
      */
     ByteString bytes() {
         ByteString bytes = source.get();
-        if (bytes.size() != size) {
-            throw new IllegalStateException("events were compacted while they were sent");
-        }
-        return bytes;
+        // The length of the response may already be sent.
+        return bytes.size() == size ? bytes : bytes.concat(ResponseFormat.padding(size - bytes.size()));
     }
 }

@@ -1,0 +1,104 @@
+package dev.cairn.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.proto.mvccpb.Event;
+import dev.cairn.watch.MemoryRevisionLog.Change;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Compactions between the moment at which a response gets its length and that at which the transport reads it. */
+class CompactedWhileSentTest {
+    private static final int LONG_REVISION_KEYS = 30_000;
+
+    private final MemoryRevisionLog log = new MemoryRevisionLog();
+    private final WatchHub hub = new WatchHub(
+            log, WatchOptions.of(Long.MAX_VALUE / 2, 1536 << 10, 1L << 30), new FixedHeaders(), bound -> 0, () -> {});
+    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    private final ArrayDeque<EncodedResponse> sent = new ArrayDeque<>();
+
+    @ParameterizedTest
+    @ValueSource(ints = {3_000, LONG_REVISION_KEYS})
+    void shouldOmitThePreviousValuesThatAreGone(int keys) throws InvalidProtocolBufferException {
+        EncodedResponse response = responseToDeletionOf(keys);
+
+        log.compact(log.currentRevision());
+
+        ByteString bytes = response.toByteString();
+        assertThat(bytes.size()).isEqualTo(response.size());
+        List<Event> events = WatchResponse.parseFrom(bytes).getEventsList();
+        assertThat(events.stream().map(event -> event.getKv().getKey().toStringUtf8()))
+                .containsExactlyElementsOf(keys(keys));
+        assertThat(events.get(keys - 1).hasPrevKv()).isFalse();
+    }
+
+    @Test
+    void shouldFailIfTheEventsAreGone() {
+        EncodedResponse response = responseToDeletionOf(LONG_REVISION_KEYS);
+
+        write(List.of("k100000"), key -> Change.put(key, "again"));
+        log.compact(log.currentRevision());
+
+        assertThatIllegalStateException().isThrownBy(response::toByteString).withMessageContaining("compacted");
+    }
+
+    private EncodedResponse responseToDeletionOf(int keys) {
+        write(keys(keys), key -> Change.put(key, "v".repeat(500)));
+        write(keys(keys), Change::delete);
+        WatchCreateRequest.Builder watch = WatchCreateRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("k"))
+                .setRangeEnd(ByteString.copyFromUtf8("l"))
+                .setStartRevision(log.currentRevision())
+                .setPrevKv(true);
+        hub.open(new Output())
+                .onRequest(WatchRequest.newBuilder().setCreateRequest(watch).build());
+        while (hub.doWork(0) > 0 || !tasks.isEmpty()) {
+            while (!tasks.isEmpty()) {
+                tasks.remove().run();
+            }
+        }
+        return sent.getLast();
+    }
+
+    private static List<String> keys(int count) {
+        return IntStream.range(0, count).mapToObj(i -> "k" + (100_000 + i)).toList();
+    }
+
+    private void write(List<String> keys, Function<String, Change> change) {
+        List<dev.cairn.mvcc.Event> events = log.write(keys.stream().map(change).toList());
+        hub.onEvents(log.currentRevision(), events);
+    }
+
+    private final class Output implements WatchOutput {
+        @Override
+        public boolean isReady() {
+            return true;
+        }
+
+        @Override
+        public void send(EncodedResponse response) {
+            sent.add(response);
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            tasks.add(task);
+        }
+
+        @Override
+        public void fail(Failure failure) {
+            throw new AssertionError(failure);
+        }
+    }
+}
