@@ -100,7 +100,8 @@ final class MishapRun {
         if (without.kept() && !with.kept()) {
             return "less data";
         }
-        if (with.serving() < without.serving() && (!displaced || with.serving() > 0)) {
+        long refused = machines.stream().filter(SimMember::awaitsOperator).count();
+        if (with.serving() + refused < without.serving() && (!displaced || with.serving() > 0)) {
             return "fewer members serve";
         }
         boolean longer = with.outageSeconds() - without.outageSeconds() > OUTAGE_SECONDS_MORE;

@@ -25,9 +25,9 @@ class MishapsTest {
             System.out.println(MishapRun.compare(Seed.choose(), PlantedBug.NONE));
             return;
         }
-        // These have failed: a restored member beside an empty cluster, an older copy that a quorum needs, and a late
-        // volume beside a leader that differs.
-        LongStream found = LongStream.of(270136349926146L, 15847879486834L, 45065654802466L);
+        // These have failed: a restored member beside an empty cluster, an older copy that a quorum needs, a late
+        // volume beside a leader that differs, and a late volume that was restored just before.
+        LongStream found = LongStream.of(270136349926146L, 15847879486834L, 45065654802466L, 1224709315920518771L);
         List<MishapRun.Outcome> outcomes = LongStream.concat(LongStream.rangeClosed(1, 8), found)
                 .mapToObj(seed -> MishapRun.compare(seed, PlantedBug.NONE))
                 .toList();

@@ -68,6 +68,7 @@ import dev.cairn.virtual.PowerCutDisk;
 import dev.cairn.virtual.VirtualClock;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -550,6 +551,16 @@ final class SimMember implements SimNetwork.Host {
         return displacedARepair;
     }
 
+    /** Whether that volume has never been accepted by a quorum, so that nothing proves that it may be replaced. */
+    boolean awaitsOperator() {
+        try {
+            return displacedARepair
+                    && storage.repairFiles(this, world).servedIds().isEmpty();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     void mountLog(boolean mounted) {
         crashFor(0);
         storage.mountLog(mounted);
@@ -883,7 +894,9 @@ final class SimMember implements SimNetwork.Host {
                     return PeerHashes.Response.of(self.id(), self.peerUrls(), store.hashKv(revision));
                 }
             } catch (KvException e) {
-                why = PeerHashes.Failure.FUTURE_REVISION;
+                why = e.reason() == KvException.Reason.COMPACTED
+                        ? PeerHashes.Failure.COMPACTED
+                        : PeerHashes.Failure.FUTURE_REVISION;
             } catch (RuntimeException e) {
                 failed(e);
             }
