@@ -197,8 +197,8 @@ class RecoverTest {
         try (ServerProcess server = ServerProcess.start(Group.real(), directory.resolve("server"), flags);
                 Client client = new Client(server)) {
             String data = server.dataDirectory().toString();
-            server.terminate(Group.LIMIT);
-            server.start();
+            // Commits the members. An etcd that gets a signal right after its start exits without a commit.
+            Command.run(Command.etcdctl(server, "defrag"), Group.LIMIT).success();
             for (Path next : List.of(Group.real(), Group.ours())) {
                 long revision = client.put("k", next.toString(), 0);
                 assertThat(recover(data, wal, "--timeout=1ms").err()).contains("in use by etcd");

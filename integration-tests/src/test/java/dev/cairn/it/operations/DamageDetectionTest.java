@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -120,7 +121,7 @@ class DamageDetectionTest {
     @Tag("long")
     @Tag("faults")
     @MostlyWaits
-    void shouldNotGiveAVoteToACopyOfALeaderThatDiffers() throws KvException {
+    void shouldNotReplaceAMemberWhileTheLeaderDiffers() throws KvException {
         try (Group group = found("--snapshot-count=10", "--snapshot-catchup-entries=5")) {
             for (int i = 0; i < 30; i++) {
                 group.ctlUntilDone(0, "put", "key", "value");
@@ -130,15 +131,18 @@ class DamageDetectionTest {
             group.ctlUntilDone(1, "put", "key", "right");
             group.start(0);
             group.makeLeader(0);
-            group.member(2).kill();
+            String members = group.ctlUntilDone(1, "member", "list");
+            ServerProcess emptied = group.member(2);
+            emptied.kill();
 
-            group.member(2).withoutData().start();
+            CompletableFuture<?> start =
+                    CompletableFuture.runAsync(() -> emptied.withoutData().tryStart(LIMIT));
 
-            awaitLog(group.member(2), "this member stays a learner");
-            assertThat(group.ctlUntilDone(1, "member", "list").lines())
-                    .filteredOn(row -> row.endsWith("true"))
-                    .hasSize(1);
+            awaitLog(emptied, "docs/operations.md#corrupt");
+            assertThat(group.ctlUntilDone(1, "member", "list")).isEqualTo(members);
             assertThat(group.ctlUntilDone(1, "get", "invented")).isBlank();
+            emptied.kill();
+            start.join();
         }
     }
 

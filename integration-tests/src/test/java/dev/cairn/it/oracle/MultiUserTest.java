@@ -78,8 +78,11 @@ class MultiUserTest {
             } catch (AssertionError e) {
                 throw new AssertionError(e.getMessage() + "\n" + servers.ours().logTail(), e.getCause());
             }
-            assertThat(run.refused()).as("refused calls").isGreaterThan(calls / 20);
-            assertThat(run.permitted()).as("permitted calls").isGreaterThan(calls / 4);
+            // These check the generator. With a new seed, few calls may be refused by chance.
+            if (FIXED_SEEDS.contains(seed) || seed == TOKENS_SEED) {
+                assertThat(run.refused()).as("refused calls").isGreaterThan(calls / 20);
+                assertThat(run.permitted()).as("permitted calls").isGreaterThan(calls / 4);
+            }
             return run.census();
         }
     }
