@@ -180,7 +180,7 @@ spec:
           resources:
             requests:
               # A start on a busy node gets only this share; see docs/sizing.md#cpu-limits.
-              cpu: 250m
+              cpu: 350m
               memory: 512Mi
             limits:
               memory: 2Gi
