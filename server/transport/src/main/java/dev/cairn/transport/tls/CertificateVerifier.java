@@ -35,9 +35,9 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
         this.serverName = serverName;
     }
 
-    /** For listeners. The certificates must be issued for clients and not be revoked. */
-    static CertificateVerifier ofClients(Authorities authorities, Revocations revoked, AllowedNames allowed) {
-        return new CertificateVerifier(authorities, revoked, allowed, null);
+    /** For listeners. The certificates must be issued for clients. None is revoked yet; see {@link #with}. */
+    static CertificateVerifier ofClients(Authorities authorities, AllowedNames allowed) {
+        return new CertificateVerifier(authorities, Revocations.none(), allowed, null);
     }
 
     /**
@@ -48,6 +48,11 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
     static CertificateVerifier ofServers(
             Authorities authorities, AllowedNames allowed, Supplier<@Nullable String> expectedName) {
         return new CertificateVerifier(authorities, Revocations.none(), allowed, expectedName);
+    }
+
+    /** Returns a verifier with these revocations; this one if it has them already. */
+    CertificateVerifier with(Revocations current) {
+        return current == revoked ? this : new CertificateVerifier(authorities, current, allowed, serverName);
     }
 
     @Override

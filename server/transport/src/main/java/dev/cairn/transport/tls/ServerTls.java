@@ -6,6 +6,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -18,20 +19,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates the TLS engine of each new connection from the current files: certificate, key, authorities and revocations
  * may all be replaced while the server runs. If the files cannot be used, for instance because only one file of a pair
- * has been replaced yet, the last good ones stay in use. Thread-safe.
+ * has been replaced yet, the last good ones stay in use. The revocation list is loaded on its own, so that no other file delays it. Thread-safe.
  *
  * <p>An engine does not verify a resumed session, so every handshake must be followed by {@link #refusal}. A client
  * that has renewed its certificate may still offer a session of the old one. To give it a full handshake instead of a
  * refusal, all sessions are dropped when the files change, and when the certificate of one of them expires.
  */
 public final class ServerTls {
-    /** The context for one state of the files. Thread-safe. */
+    /** The context for one state of certificate, key and authorities. Thread-safe. */
     private static final class Loaded {
         private final ServerIdentity identity;
         private final String[] cipherSuites;
 
         /** Null if clients need no certificates. */
-        private final @Nullable CertificateVerifier verifier;
+        private @Nullable CertificateVerifier verifier;
 
         private SSLContext context;
 
@@ -49,10 +50,21 @@ public final class ServerTls {
                     settings.protocols().contains("TLSv1.3"));
         }
 
-        synchronized SSLContext context() {
+        /** Returns the verifier for these revocations. If they are new, all sessions are dropped. */
+        synchronized @Nullable CertificateVerifier verifier(Revocations revoked) {
+            CertificateVerifier next = verifier == null ? null : verifier.with(revoked);
+            if (next != verifier) {
+                verifier = next;
+                dropSessionsAfter(0);
+            }
+            return next;
+        }
+
+        synchronized SSLContext context(Revocations revoked) {
+            CertificateVerifier current = verifier(revoked);
             if (System.currentTimeMillis() > endMillis) {
                 try {
-                    context = newContext(identity, verifier);
+                    context = newContext(identity, current);
                 } catch (GeneralSecurityException e) {
                     throw new IllegalStateException("cannot set up TLS again with the same files", e);
                 }
@@ -78,11 +90,17 @@ public final class ServerTls {
 
     private final TlsSettings settings;
     private final ReloadedFiles<Loaded> loaded;
+    private final ReloadedFiles<Revocations> revocations;
 
     /** @throws TlsException what is wrong, and with which file */
     ServerTls(TlsSettings settings) throws TlsException {
         this.settings = settings;
         this.loaded = new ReloadedFiles<>(settings.files(), this::load);
+        this.revocations = new ReloadedFiles<>(
+                Stream.ofNullable(settings.crl()).toList(),
+                files -> files.isEmpty() || !settings.clientCertificates()
+                        ? Revocations.none()
+                        : Revocations.in(files.get(0)));
     }
 
     /**
@@ -92,7 +110,7 @@ public final class ServerTls {
      */
     public SSLEngine engine(List<String> protocols) {
         Loaded current = loaded.current();
-        SSLEngine engine = current.context().createSSLEngine();
+        SSLEngine engine = current.context(revocations.current()).createSSLEngine();
         engine.setUseClientMode(false);
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setProtocols(settings.protocols().toArray(String[]::new));
@@ -115,13 +133,14 @@ public final class ServerTls {
      */
     public @Nullable String refusal(SSLSession session) {
         Loaded current = loaded.current();
-        if (current.verifier == null) {
+        CertificateVerifier verifier = current.verifier(revocations.current());
+        if (verifier == null) {
             return null;
         }
         try {
             Certificate[] sent = session.getPeerCertificates();
             X509Certificate[] chain = Arrays.copyOf(sent, sent.length, X509Certificate[].class);
-            for (X509Certificate certificate : current.verifier.checkClient(chain)) {
+            for (X509Certificate certificate : verifier.checkClient(chain)) {
                 current.dropSessionsAfter(certificate.getNotAfter().getTime());
             }
             return null;
@@ -155,10 +174,8 @@ public final class ServerTls {
         ServerIdentity identity = ServerIdentity.of(files.get(0), files.get(1));
         CertificateVerifier verifier = null;
         if (settings.clientCertificates()) {
-            TlsFile crl = find(files, settings.crl());
             verifier = CertificateVerifier.ofClients(
                     Authorities.of(find(files, settings.trustedCa())),
-                    crl == null ? Revocations.none() : Revocations.in(crl),
                     new AllowedNames(settings.hostNames(), settings.commonNames()));
         }
         try {

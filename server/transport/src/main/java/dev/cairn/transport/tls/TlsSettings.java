@@ -38,9 +38,9 @@ record TlsSettings(
         }
     }
 
-    /** All configured files. */
+    /** The configured files but the revocation list. */
     List<Named> files() {
-        return java.util.stream.Stream.of(certificate, key, trustedCa, crl)
+        return java.util.stream.Stream.of(certificate, key, trustedCa)
                 .filter(java.util.Objects::nonNull)
                 .toList();
     }

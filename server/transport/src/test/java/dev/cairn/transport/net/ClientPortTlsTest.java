@@ -55,6 +55,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests TLS for all protocols of the client port, with JDK sockets, gRPC channels and test certificates. */
 @Timeout(120)
@@ -404,6 +406,32 @@ class ClientPortTlsTest {
         // A file that cannot be used does not replace the last good one.
         Files.writeString(file("ca"), "torn");
         assertThat(exchange(context(authority, other.client("carol")), port)).endsWith("hello");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cert", "key", "ca"})
+    void shouldReloadRevocationsWhileAnotherFileIsUnusable(String unusable) throws IOException {
+        Authority.Issued alice = authority.client("alice");
+        authority.writeRevocations(file("crl"));
+        int port = number(serve("--trusted-ca-file=" + file("ca"), "--client-crl-file=" + file("crl")), 0);
+        SSLContext asAlice = context(authority, alice);
+        assertThat(exchange(asAlice, port)).endsWith("hello");
+        switch (unusable) {
+            case "cert" -> authority.server("EC", "127.0.0.1").writeCertificate(file("cert"));
+            case "key" -> Files.delete(file("key"));
+            default -> Files.writeString(file("ca"), "torn");
+        }
+
+        authority.writeRevocations(file("crl"), alice);
+        assertThatThrownBy(() -> exchange(asAlice, port)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> exchange(context(authority, alice), port)).isInstanceOf(IOException.class);
+        assertThat(exchange(context(authority, authority.client("bob")), port)).endsWith("hello");
+
+        // An unusable list does not replace the last good one.
+        Files.writeString(file("crl"), "torn");
+        assertThatThrownBy(() -> exchange(context(authority, alice), port)).isInstanceOf(IOException.class);
+        authority.writeRevocations(file("crl"));
+        assertThat(exchange(asAlice, port)).endsWith("hello");
     }
 
     @Test
