@@ -56,7 +56,7 @@ final class HostNames {
         return false;
     }
 
-    private static boolean isAddress(String text) {
+    static boolean isAddress(String text) {
         return text.indexOf(':') >= 0 || text.matches("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
     }
 
