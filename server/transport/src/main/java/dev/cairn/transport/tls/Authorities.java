@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The rules are those of Go's verifier. Only the extended key usage restricts what a certificate may be used for,
  * and it also applies to the certificates of its issuers; the key usage only matters for issuers. The runtime's own
  * trust manager would reject certificates without {@code digitalSignature}, which many tutorials create, and host
- * names with an underscore. It would also ignore the constraints of a trusted authority. One valid path is enough. This class does not check host names or revocations; its callers do.
+ * names with an underscore. It would also ignore the constraints of a trusted authority. One valid path is enough.
+ * This class does not check host names or revocations; its callers do.
  */
 final class Authorities {
     private static final String UNKNOWN_AUTHORITY = "x509: certificate signed by unknown authority";

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates the TLS engine of each new connection from the current files: certificate, key, authorities and revocations
  * may all be replaced while the server runs. If the files cannot be used, for instance because only one file of a pair
- * has been replaced yet, the last good ones stay in use. The revocation list is loaded on its own, so that no other file delays it. Thread-safe.
+ * has been replaced yet, the last good ones stay in use. The revocation list is loaded on its own, so that no
+ * other file delays it. Thread-safe.
  *
  * <p>An engine does not verify a resumed session, so every handshake must be followed by {@link #refusal}. A client
  * that has renewed its certificate may still offer a session of the old one. To give it a full handshake instead of a
