@@ -41,6 +41,11 @@ final class DefragCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         try (StoppedMember member =
                 StoppedMember.open(dataDir, walDir, Main.of(spec).timeout())) {
+            // Only the locks of the member's own log show whether an etcd runs on the directory.
+            Optional<String> foreign = member.foreignLog();
+            if (foreign.isPresent()) {
+                throw new CommandException(foreign.get(), CommandException.FAILURE);
+            }
             Optional<Path> database = member.database();
             if (database.isPresent()) {
                 rewrite(database.get());

@@ -1,6 +1,5 @@
 package dev.cairn.storage.check;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
@@ -14,7 +13,6 @@ import dev.cairn.mvcc.inspection.StoreInspection;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.SnapshotMetadata;
-import dev.cairn.storage.directory.LogTail;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapStore;
@@ -59,9 +57,7 @@ public final class MemberCheck {
         snapshots(log);
         if (log != null && applied != null) {
             compare(log, applied);
-        }
-        if (log != null && member.hasStore() && applied != null) {
-            membership(log.contents().metadata(), log.reading().tail, applied);
+            membership(log.contents().metadata());
         }
     }
 
@@ -135,23 +131,18 @@ public final class MemberCheck {
     private static final class Reading implements EntrySink {
         private final long wanted;
 
-        /** Keeps no entries. */
-        final LogTail tail;
-
         long entries;
 
         /** The term of the last entry that the store includes; 0 when the log does not contain it. */
         long termOfWanted;
 
-        Reading(SnapshotMetadata start, long wanted) {
-            tail = new LogTail(start, new AppliedState(Long.MAX_VALUE, 0, ByteString.EMPTY));
+        Reading(long wanted) {
             this.wanted = wanted;
         }
 
         @Override
         public void entry(Entry entry) {
             entries++;
-            tail.entry(entry);
             if (entry.index() <= wanted) {
                 termOfWanted = entry.index() == wanted ? entry.term() : 0;
             }
@@ -159,7 +150,6 @@ public final class MemberCheck {
 
         @Override
         public void restart() {
-            tail.restart();
             termOfWanted = 0;
         }
     }
@@ -175,7 +165,7 @@ public final class MemberCheck {
             findings.at("log", 0, 1);
             List<SnapshotMetadata> recorded = WalReader.validSnapshots(place);
             SnapshotMetadata start = recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.get(recorded.size() - 1);
-            Reading reading = new Reading(start, appliedIndex);
+            Reading reading = new Reading(appliedIndex);
             WalContents contents;
             try (WalReader reader = WalReader.open(place, start.index(), start.term())) {
                 contents = reader.read(reading);
@@ -242,18 +232,25 @@ public final class MemberCheck {
     }
 
     /** Checks that the member belongs to its own cluster. */
-    private void membership(WalMetadata metadata, LogTail tail, AppliedState applied) {
+    private void membership(WalMetadata metadata) {
+        try {
+            member.foreignLog().ifPresent(findings::problem);
+            if (member.hasStore()) {
+                storedMembers(metadata);
+            }
+        } catch (UncheckedIOException | IllegalArgumentException | StartException e) {
+            findings.problem((member.hasStore() ? member.lmdb() : member.snap()) + ": " + e.getMessage());
+        }
+    }
+
+    private void storedMembers(WalMetadata metadata) throws StartException {
         try (MvccStore store = member.openStore()) {
             Cluster.View view = new Cluster(new MemberIdentity(metadata.clusterId(), metadata.nodeId()), store).view();
             if (view.removed().contains(metadata.nodeId())) {
                 findings.problem("according to the store, " + metadata + " has been removed");
-            } else if (applied.index() > 0 && !tail.belongsTo(view, metadata.nodeId())) {
-                findings.problem("the WAL belongs to " + metadata + ", which is not in the store");
             }
             findings.fact("members: " + view.members().size() + ", cluster version "
                     + (view.version() == null ? "not decided" : view.version()));
-        } catch (UncheckedIOException | IllegalArgumentException | StartException e) {
-            findings.problem(member.lmdb() + ": " + e.getMessage());
         }
     }
 }

@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +67,7 @@ public final class EtcdExport {
     /**
      * @param dataDir the value of the server's {@code --data-dir}
      * @param walDir the value of its {@code --wal-dir}, or {@code member/wal} in the data directory if it has none
-     * @throws StartException when it is not a data directory of this server, or is in use
+     * @throws StartException when it is not a data directory of this server, is in use, or the log is not its own
      */
     public static Result run(Path dataDir, Path walDir, DatabaseExport.Progress progress)
             throws IOException, StartException, InterruptedException {
@@ -84,6 +85,10 @@ public final class EtcdExport {
                             : dataDir + " has no store");
         }
         try (DataDirectory directory = DataDirectory.openNow(dataDir, member, walDir)) {
+            Optional<String> foreign = ForeignLog.find(directory);
+            if (foreign.isPresent()) {
+                throw new StartException(foreign.get());
+            }
             // Reads the whole log, as etcd will.
             List<SnapshotMetadata> recorded = WalReader.validSnapshots(directory.wal());
             SnapshotMetadata start = recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.get(recorded.size() - 1);

@@ -2,6 +2,7 @@ package dev.cairn.storage.directory;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.ConfState;
@@ -10,8 +11,10 @@ import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.wal.EntrySink;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The end of the log that the Raft core needs: the entries that the store does not include yet, and the newest applied
@@ -85,14 +88,25 @@ public final class LogTail implements EntrySink {
                 && (first.index() + retained <= applied.index() || bytes > bytesMax);
     }
 
-    /** Whether this log, which the given member has written, is from the cluster of a store. */
-    public boolean belongsTo(Cluster.View stored, long writer) {
+    /**
+     * The refusal of this log if it is not from the cluster of a store. A store that has applied nothing fits any log.
+     *
+     * @param writer the member that has written the log
+     */
+    public Optional<String> mismatch(Path wal, long writer, Cluster.View stored, long appliedIndex) {
         // A member that joins applies the entries before its own addition, and may end among them.
         IdSet voters = start.confState().voters();
         long earliest = voters.isEmpty() ? founder : voters.get(0);
-        return stored.member(writer) != null
-                || stored.member(earliest) != null
-                || stored.removed().contains(earliest);
+        if (appliedIndex == 0 || knows(stored, writer) || knows(stored, earliest)) {
+            return Optional.empty();
+        }
+        return Optional.of("the log in " + wal + " belongs to member " + MemberIdentity.hex(writer)
+                + ", which is not in the store: log and store are from different members;"
+                + " check the data directory and --wal-dir");
+    }
+
+    private static boolean knows(Cluster.View stored, long member) {
+        return stored.member(member) != null || stored.removed().contains(member);
     }
 
     /** The place of the entry before the first one that is kept. */

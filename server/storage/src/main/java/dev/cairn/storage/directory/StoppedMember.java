@@ -104,6 +104,14 @@ public final class StoppedMember implements AutoCloseable {
         return Optional.of(directory.etcdDatabase()).filter(Files::exists);
     }
 
+    /**
+     * The server's refusal if the log is from another cluster than the store or database. Empty if it is not, or if the
+     * log or the database is unreadable. The store must not be open.
+     */
+    public Optional<String> foreignLog() {
+        return ForeignLog.find(directory);
+    }
+
     /** Opens the store as it is, without applying later entries of the log. */
     public MvccStore openStore() throws StartException {
         if (!hasStore()) {

@@ -104,10 +104,10 @@ public final class DatabaseImport {
     }
 
     /** @param appliedIndex the last log entry that a database includes; 0 when the file does not contain it */
-    record Summary(long appliedIndex, boolean isEmpty) {}
+    public record Summary(long appliedIndex, boolean isEmpty) {}
 
     /** A database is empty if it has no key and includes no log entry. */
-    static Summary summary(Path database) throws IOException {
+    public static Summary summary(Path database) throws IOException {
         try (BoltFile file = BoltFile.open(database)) {
             BoltBucket meta = file.root().bucket(META_BUCKET);
             byte[] stored = meta == null ? null : meta.get("consistent_index".getBytes(US_ASCII));

@@ -19,6 +19,7 @@ import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.check.DatabaseCheck;
 import dev.cairn.storage.check.Findings;
 import dev.cairn.storage.check.MemberCheck;
+import dev.cairn.storage.directory.DatabaseTables;
 import dev.cairn.storage.directory.LogTail;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.quorum.Survivor.Content;
@@ -52,7 +53,7 @@ public final class Examination {
         this.progress = progress;
     }
 
-    /** @param withoutLog whether to ignore the log */
+    /** @param withoutLog whether to ignore the entries of the log */
     public static Survivor of(Path dataDir, StoppedMember member, boolean withoutLog, WorkProgress progress)
             throws IOException, StartException {
         return new Examination(member, progress).run(dataDir, withoutLog);
@@ -61,7 +62,11 @@ public final class Examination {
     private Survivor run(Path dataDir, boolean withoutLog) throws IOException, StartException {
         Content content = content();
         Log log = null;
-        if (!withoutLog) {
+        // A recovery replaces the log even if it ignores it.
+        Optional<String> foreign = content == null ? Optional.empty() : member.foreignLog();
+        if (foreign.isPresent()) {
+            problems.add(foreign.get());
+        } else if (!withoutLog) {
             SnapshotMetadata start = start();
             if (start != null && content != null && content.applied().index() < start.index()) {
                 // The member ended while it replaced its store by a snapshot from the leader.

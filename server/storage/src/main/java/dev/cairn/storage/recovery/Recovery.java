@@ -35,6 +35,7 @@ import dev.cairn.wal.WalWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -263,10 +264,10 @@ public final class Recovery {
                     + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
         }
 
-        if (store.appliedState().index() > 0 && !tail.belongsTo(members, identity.memberId())) {
-            throw new StartException("the log in " + wal + " belongs to member "
-                    + MemberIdentity.hex(identity.memberId()) + ", which is not in the store:"
-                    + " log and store are from different members");
+        Optional<String> mismatch = tail.mismatch(
+                wal, identity.memberId(), members, store.appliedState().index());
+        if (mismatch.isPresent()) {
+            throw new StartException(mismatch.get());
         }
         if (members.members().stream().filter(Member::learner).count() > config.maxLearners()) {
             throw new StartException("membership: too many learner members in cluster");

@@ -1,4 +1,4 @@
-package dev.cairn.storage.quorum;
+package dev.cairn.storage.directory;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltBucket;
@@ -16,12 +16,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The tables of a database of etcd, read-only. Confined to one thread. */
-record DatabaseTables(BoltFile file) implements Tables {
+public record DatabaseTables(BoltFile file) implements Tables {
     /** The newest revision, and the number of keys that exist at it. */
-    record Keys(long revision, long count) {}
+    public record Keys(long revision, long count) {}
 
     /** Reads all revisions. Holds the keys in memory, as an etcd that opens the file does. */
-    Keys countKeys() throws IOException {
+    public Keys countKeys() throws IOException {
         Set<ByteString> living = new HashSet<>();
         // A compaction may have removed the newest revisions, if they were deletions.
         ByteString compacted = get(Table.META, ByteString.copyFromUtf8("finishedCompactRev"));
