@@ -12,6 +12,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.HardState;
+import dev.cairn.storage.directory.EtcdExport;
 import dev.cairn.storage.directory.FoundingLog;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
@@ -117,6 +118,21 @@ class MemberFilesTest {
             store.applied(2, FoundingLog.TERM);
         });
         assertAccepted(command, log(JOINER, FOUNDER));
+    }
+
+    @Test
+    void shouldReportADatabaseThatConflictsWithTheStore() throws IOException {
+        storeWithFounder();
+        Path wal = log(FOUNDER, FOUNDER);
+        assertAccepted(EXPORT, wal);
+        // As after an interrupted export: both end at the same entry.
+        Files.move(lmdb.resolveSibling(EtcdExport.SET_ASIDE), lmdb);
+        assertAccepted(CHECK, wal);
+
+        changeStore(store -> store.applied(2, FoundingLog.TERM));
+        Result result = run(CHECK, wal);
+        assertThat(result.text()).contains("has applied index 1, but the store in " + lmdb + " has 2");
+        assertThat(result.exit()).isEqualTo(1);
     }
 
     private void assertAccepted(String command, Path wal) {

@@ -14,6 +14,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.install.StoreRecovery;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalContents;
@@ -58,16 +59,15 @@ public final class MemberCheck {
         if (log != null && applied != null) {
             compare(log, applied);
             membership(log.contents().metadata());
+            if (member.hasStore() && member.database().isPresent()) {
+                compareDatabase(log, applied);
+            }
         }
     }
 
     /** The last entry that the store includes; null when it cannot be determined. */
     private @Nullable AppliedState content() throws IOException {
         Optional<Path> database = member.database();
-        if (database.isPresent() && member.hasStore()) {
-            findings.fact("both " + database.get() + " and " + member.lmdb()
-                    + " exist: the next start decides which one is used");
-        }
         AppliedState applied = database.isPresent()
                 ? DatabaseCheck.run(database.get(), findings).orElse(null)
                 : null;
@@ -228,6 +228,18 @@ public final class MemberCheck {
                 findings.problem(member.wal() + ": entry " + applied.index() + " has term " + there + ", but term "
                         + applied.term() + " in the store: store and WAL do not match");
             }
+        }
+    }
+
+    /** Checks that a start accepts the database of etcd that lies beside the store. */
+    private void compareDatabase(Log log, AppliedState applied) {
+        try {
+            StoreRecovery.conflict(member.wal(), member.snap(), member.lmdb(), applied.index(), log.start())
+                    .ifPresentOrElse(
+                            findings::problem,
+                            () -> findings.fact("both a store and a database exist: the next start uses the store"));
+        } catch (IOException e) {
+            findings.problem("cannot compare the database with the store: " + FileFailures.text(e));
         }
     }
 

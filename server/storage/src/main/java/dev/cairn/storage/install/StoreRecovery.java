@@ -220,33 +220,48 @@ public final class StoreRecovery {
         }
     }
 
-    /**
-     * There is a store as well as a database. After an interrupted import or export, both end at the same entry. In any
-     * other case a person must choose.
-     */
+    /** There is a store as well as a database. */
     private void retireDatabase(StoreOptions options, SnapshotMetadata start) throws IOException, StartException {
         Path database = snap.resolve(DATABASE);
-        DatabaseImport.Summary summary = DatabaseImport.summary(database);
-        if (summary.isEmpty()) {
+        if (DatabaseImport.summary(database).isEmpty()) {
             // An etcd was started here without an export, and has failed.
             Files.delete(database);
             return;
         }
-        long ofDatabase = summary.appliedIndex();
         long ofStore;
         try (MvccStore store = MvccStore.open(options)) {
             ofStore = store.appliedState().index();
         }
-        boolean importedReceived = ofDatabase < ofStore && Files.exists(files.databaseFile(ofStore));
-        if (ofDatabase != ofStore && !(importedReceived && ofStore == start.index())) {
-            String cause = ofDatabase > ofStore
-                    ? "etcd has used this data directory since the store was created"
-                    : "the database was restored or copied into this data directory";
-            throw new StartException("database " + database + " has applied index " + ofDatabase + ", but the store in "
-                    + lmdb + " has " + ofStore + ": " + cause + "; keep the one that belongs to the log in " + wal
-                    + ", and move the other away");
+        Optional<String> conflict = conflict(wal, snap, lmdb, ofStore, start);
+        if (conflict.isPresent()) {
+            throw new StartException(conflict.get());
         }
         setAside();
+    }
+
+    /**
+     * The refusal of a directory with a store as well as a database. After an interrupted import or export, both end at
+     * the same entry. In any other case a person must choose, unless the database is empty. Changes no file.
+     *
+     * @param ofStore the applied index of the store
+     */
+    public static Optional<String> conflict(Path wal, Path snap, Path lmdb, long ofStore, SnapshotMetadata start)
+            throws IOException {
+        Path database = snap.resolve(DATABASE);
+        DatabaseImport.Summary summary = DatabaseImport.summary(database);
+        long ofDatabase = summary.appliedIndex();
+        boolean importedReceived = ofDatabase < ofStore
+                && ofStore == start.index()
+                && Files.exists(new SnapStore(snap).databaseFile(ofStore));
+        if (summary.isEmpty() || ofDatabase == ofStore || importedReceived) {
+            return Optional.empty();
+        }
+        String cause = ofDatabase > ofStore
+                ? "etcd has used this data directory since the store was created"
+                : "the database was restored or copied into this data directory";
+        return Optional.of("database " + database + " has applied index " + ofDatabase + ", but the store in " + lmdb
+                + " has " + ofStore + ": " + cause + "; keep the one that belongs to the log in " + wal
+                + ", and move the other away");
     }
 
     /** The file was imported once when it arrived, so content that cannot be imported now has been damaged since. */
