@@ -6,8 +6,11 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.SnapshotMetadata;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayDeque;
@@ -85,6 +88,8 @@ public final class WalWriter implements AutoCloseable {
      * that a crash leaves either no log or a complete one.
      *
      * @throws FileAlreadyExistsException if there is already a log
+     * @throws NotDirectoryException if something else than a directory has that name
+     * @throws DirectoryNotEmptyException if the directory has other files
      */
     public static WalWriter create(Path directory, WalMetadata metadata, WalOptions options) throws IOException {
         return create(directory, metadata, List.of(), HardState.EMPTY, options);
@@ -99,6 +104,14 @@ public final class WalWriter implements AutoCloseable {
             throws IOException {
         if (WalDirectory.exists(directory)) {
             throw new FileAlreadyExistsException(directory.toString(), null, "log already exists");
+        }
+        if (Files.isDirectory(directory)) {
+            if (!Directories.list(directory).isEmpty()) {
+                throw new DirectoryNotEmptyException(directory.toString());
+            }
+        } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            // The rename below would delete it.
+            throw new NotDirectoryException(directory.toString());
         }
         Path temporary = directory.resolveSibling(directory.getFileName() + WalFormat.TEMPORARY_SUFFIX);
         WalFiles.deleteFlatDirectory(temporary);

@@ -11,6 +11,7 @@ import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -159,6 +160,15 @@ class WalWriterTest {
 
         assertThatThrownBy(() -> WalWriter.create(log, Logs.METADATA, Logs.SMALL))
                 .isInstanceOf(FileAlreadyExistsException.class);
+    }
+
+    @Test
+    void shouldNotReplaceAFile() throws IOException {
+        Files.writeString(log, "precious");
+
+        assertThatThrownBy(() -> WalWriter.create(log, Logs.METADATA, Logs.SMALL))
+                .isInstanceOf(NotDirectoryException.class);
+        assertThat(log).hasContent("precious");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.cairn.storage.recovery;
 
 import dev.cairn.config.ServerConfig;
+import dev.cairn.files.FileFailures;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.RemovedMemberException;
@@ -33,6 +34,8 @@ import dev.cairn.wal.WalReader;
 import dev.cairn.wal.WalRepair;
 import dev.cairn.wal.WalWriter;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -98,8 +101,7 @@ public final class Recovery {
             List<Entry> entries = FoundingLog.entries(founders);
             HardState hardState =
                     founders.isEmpty() ? HardState.EMPTY : new HardState(FoundingLog.TERM, 0, entries.size());
-            WalWriter writer = WalWriter.create(
-                    wal, new WalMetadata(identity.memberId(), identity.clusterId()), entries, hardState, walOptions);
+            WalWriter writer = createLog(identity, entries, hardState);
             MemoryRaftStorage storage = new MemoryRaftStorage();
             storage.append(entries);
             storage.setHardState(hardState);
@@ -108,6 +110,18 @@ public final class Recovery {
         } catch (IOException | RuntimeException e) {
             store.close();
             throw e;
+        }
+    }
+
+    private WalWriter createLog(MemberIdentity identity, List<Entry> entries, HardState hardState) throws IOException {
+        try {
+            return WalWriter.create(
+                    wal, new WalMetadata(identity.memberId(), identity.clusterId()), entries, hardState, walOptions);
+        } catch (NotDirectoryException | DirectoryNotEmptyException e) {
+            throw new IOException(
+                    "cannot create the write-ahead log: " + FileFailures.text(e)
+                            + "; set --wal-dir to a new or empty directory that is only for the log",
+                    e);
         }
     }
 
