@@ -5,6 +5,8 @@ import dev.cairn.config.GoSyntax;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.files.ProcessName;
 import dev.cairn.member.api.StartException;
+import dev.cairn.mvcc.DamagedStoreException;
+import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.proto.EtcdVersion;
 import dev.cairn.telemetry.logging.StartConfigurator;
 import io.grpc.StatusRuntimeException;
@@ -127,6 +129,8 @@ public final class Main {
         boolean expected = failure instanceof StartException
                 || failure instanceof CommandException
                 || failure instanceof ConfigException
+                || failure instanceof DamagedStoreException
+                || failure instanceof BackendException
                 || failure instanceof IOException && !(failure instanceof FileSystemException);
         return expected ? String.valueOf(failure.getMessage()) : failure.toString();
     }

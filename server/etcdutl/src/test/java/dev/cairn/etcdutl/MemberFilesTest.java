@@ -1,5 +1,6 @@
 package dev.cairn.etcdutl;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -132,6 +133,17 @@ class MemberFilesTest {
         changeStore(store -> store.applied(2, FoundingLog.TERM));
         Result result = run(CHECK, wal);
         assertThat(result.text()).contains("has applied index 1, but the store in " + lmdb + " has 2");
+        assertThat(result.exit()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {EXPORT, DEFRAG})
+    void shouldReportADamagedStoreWithoutAClassName(String command) throws IOException {
+        storeWithFounder();
+        Path file = lmdb.resolve("data.mdb");
+        Files.writeString(file, Files.readString(file, ISO_8859_1).replace("member-1", "member-2"), ISO_8859_1);
+        Result result = run(command, log(FOUNDER, FOUNDER));
+        assertThat(result.text()).contains("the store is damaged").doesNotContain("Exception");
         assertThat(result.exit()).isEqualTo(1);
     }
 
