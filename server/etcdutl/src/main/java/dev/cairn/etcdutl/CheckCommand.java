@@ -18,8 +18,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "check",
         description = {
-            "Checks a stopped member's data directory, a snapshot or a database: all records, pages and log entries,",
-            "their checksums and their consistency. Does not modify any file.",
+            "Checks a stopped member's data directory, a snapshot or a database.",
+            "Reads all records, pages and log entries, and verifies their checksums and their consistency.",
+            "Does not modify any file.",
             "Exits with 0 if there are no problems, otherwise with 1."
         },
         mixinStandardHelpOptions = true)

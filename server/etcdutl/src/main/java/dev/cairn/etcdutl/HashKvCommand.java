@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "hashkv",
         description = {
-            "Prints the KV hash of a snapshot, a database or the store in a data directory. It equals that of",
-            "'etcdctl endpoint hashkv', except for log entries that are not in the store yet."
+            "Prints the KV hash of a snapshot, a database or the store in a data directory.",
+            "It equals that of 'etcdctl endpoint hashkv', except for log entries that are not in the store yet."
         },
         mixinStandardHelpOptions = true)
 final class HashKvCommand implements Callable<Integer> {

@@ -15,11 +15,7 @@ final class PointOptions {
     @Option(
             names = "--to-revision",
             paramLabel = "N",
-            description = {
-                "Restores the store as of revision N. FILE must be the --backup-dir or the --backup-url of a server.",
-                "Without --bump-revision and --mark-compacted, the new cluster begins above all revisions of the",
-                "backups, and without their history."
-            })
+            description = "Restores the store as of revision N, from the --backup-dir or the --backup-url of a server.")
     private Optional<Long> revision = Optional.empty();
 
     @Option(

@@ -35,7 +35,10 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Restores a snapshot to the data directory of a member of a new cluster, for Cairn or etcd.",
-            "Restore the same snapshot for every member, each with its own name and URLs."
+            "Restore the same snapshot for every member, each with its own name and URLs.",
+            "For a point in time, FILE must be the --backup-dir or the --backup-url of a server. Without",
+            "--bump-revision and --mark-compacted, the new cluster then begins above all revisions of the backups,",
+            "and without their history."
         },
         mixinStandardHelpOptions = true)
 final class SnapshotRestoreCommand implements Callable<Integer> {
