@@ -12,11 +12,14 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
 
 /** Tells wrong TLS options from an outage, by the way in which a call has failed. */
@@ -48,7 +51,7 @@ enum TlsTrouble {
         if (!url.tls()) {
             return speaksTls(url) ? EXPECTED : NONE;
         }
-        if (has(failure, CertificateExpiredException.class) || has(failure, CertificateNotYetValidException.class)) {
+        if (hasCause(failure, TlsTrouble::isAboutValidity)) {
             return EXPIRED;
         }
         if (has(failure, CertificateException.class)) {
@@ -91,21 +94,29 @@ enum TlsTrouble {
         }
     }
 
-    private static boolean isAlert(Status failure) {
-        for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
-            if (cause instanceof SSLException
-                    && String.valueOf(cause.getMessage())
-                            .toLowerCase(Locale.ROOT)
-                            .contains("alert")) {
-                return true;
-            }
+    private static boolean isAboutValidity(Throwable cause) {
+        if (cause instanceof CertPathValidatorException path) {
+            return path.getReason() == BasicReason.EXPIRED || path.getReason() == BasicReason.NOT_YET_VALID;
         }
-        return false;
+        return cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException;
+    }
+
+    private static boolean isAlert(Status failure) {
+        return hasCause(
+                failure,
+                cause -> cause instanceof SSLException
+                        && String.valueOf(cause.getMessage())
+                                .toLowerCase(Locale.ROOT)
+                                .contains("alert"));
     }
 
     private static boolean has(Status failure, Class<? extends Throwable> type) {
+        return hasCause(failure, type::isInstance);
+    }
+
+    private static boolean hasCause(Status failure, Predicate<Throwable> wanted) {
         for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
-            if (type.isInstance(cause)) {
+            if (wanted.test(cause)) {
                 return true;
             }
         }
