@@ -34,6 +34,7 @@ final class LongRevision {
 
     // The part that is being measured.
     private @Nullable Revision begin;
+    private @Nullable Revision end;
     private int scanned;
     private long scannedBytes;
     private int events;
@@ -58,6 +59,7 @@ final class LongRevision {
         if (begin == null) {
             begin = event.revision();
         }
+        end = event.revision();
         scanned++;
         scannedBytes += event.keyValue().size();
         SharedEvent shared = new SharedEvent(event);
@@ -77,10 +79,10 @@ final class LongRevision {
 
     private void endPart() {
         Revision from = begin;
-        if (from != null && events > 0) {
+        Revision to = end;
+        if (from != null && to != null && events > 0) {
             int count = scanned;
-            int wanted = events;
-            parts.add(new ResponsePart(wanted, bytes, () -> read(from, count, wanted)));
+            parts.add(new ResponsePart(events, bytes, () -> read(from, to, count)));
         }
         begin = null;
         scanned = 0;
@@ -89,22 +91,21 @@ final class LongRevision {
         bytes = 0;
     }
 
-    private ByteString read(Revision from, int count, int wanted) {
-        List<ByteString> encoded = new ArrayList<>();
+    private ByteString read(Revision from, Revision to, int count) {
+        List<SharedEvent> found = new ArrayList<>(count);
         try {
-            log.readWithin(from, count, event -> {
-                SharedEvent shared = new SharedEvent(event);
-                if (isWanted(shared)) {
-                    encoded.add(watcher.wantsPrevious ? previousValues.encodeOnce(shared) : shared.encoded());
-                }
-            });
+            log.readWithin(from, count, event -> found.add(new SharedEvent(event)));
         } catch (KvException e) {
-            encoded.clear();
+            found.clear();
         }
-        if (encoded.size() != wanted) {
+        // A compaction at this very revision removes those of its events that later ones replace.
+        if (found.size() != count || !found.get(count - 1).event().revision().equals(to)) {
             throw new IllegalStateException("events were compacted while they were sent");
         }
-        return ByteString.copyFrom(encoded);
+        return ByteString.copyFrom(found.stream()
+                .filter(this::isWanted)
+                .map(event -> watcher.wantsPrevious ? previousValues.encodeOnce(event) : event.encoded())
+                .toList());
     }
 
     /** The first event that the watcher wants; null when there is none. */

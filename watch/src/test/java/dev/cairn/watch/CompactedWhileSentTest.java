@@ -12,8 +12,8 @@ import dev.cairn.proto.mvccpb.Event;
 import dev.cairn.watch.MemoryRevisionLog.Change;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,7 +39,7 @@ class CompactedWhileSentTest {
         assertThat(bytes.size()).isEqualTo(response.size());
         List<Event> events = WatchResponse.parseFrom(bytes).getEventsList();
         assertThat(events.stream().map(event -> event.getKv().getKey().toStringUtf8()))
-                .containsExactlyElementsOf(keys(keys));
+                .containsExactlyElementsOf(keys(keys).toList());
         assertThat(events.get(keys - 1).hasPrevKv()).isFalse();
     }
 
@@ -47,15 +47,26 @@ class CompactedWhileSentTest {
     void shouldFailIfTheEventsAreGone() {
         EncodedResponse response = responseToDeletionOf(LONG_REVISION_KEYS);
 
-        write(List.of("k100000"), key -> Change.put(key, "again"));
+        write(Stream.of(Change.put("k100000", "again")));
         log.compact(log.currentRevision());
 
         assertThatIllegalStateException().isThrownBy(response::toByteString).withMessageContaining("compacted");
     }
 
-    private EncodedResponse responseToDeletionOf(int keys) {
-        write(keys(keys), key -> Change.put(key, "v".repeat(500)));
-        write(keys(keys), Change::delete);
+    /** A compaction at a revision removes those of its writes that it has replaced itself. */
+    @Test
+    void shouldFailIfOneEventIsGone() {
+        EncodedResponse response = responseToDeletionOf(LONG_REVISION_KEYS, Change.put("k100000", "replaced"));
+
+        log.compactWithin(log.currentRevision());
+
+        assertThatIllegalStateException().isThrownBy(response::toByteString).withMessageContaining("compacted");
+    }
+
+    /** @param before changes of the same revision */
+    private EncodedResponse responseToDeletionOf(int keys, Change... before) {
+        write(keys(keys).map(key -> Change.put(key, "v".repeat(500))));
+        write(Stream.concat(Stream.of(before), keys(keys).map(Change::delete)));
         WatchCreateRequest.Builder watch = WatchCreateRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("k"))
                 .setRangeEnd(ByteString.copyFromUtf8("l"))
@@ -71,12 +82,12 @@ class CompactedWhileSentTest {
         return sent.getLast();
     }
 
-    private static List<String> keys(int count) {
-        return IntStream.range(0, count).mapToObj(i -> "k" + (100_000 + i)).toList();
+    private static Stream<String> keys(int count) {
+        return IntStream.range(0, count).mapToObj(i -> "k" + (100_000 + i));
     }
 
-    private void write(List<String> keys, Function<String, Change> change) {
-        List<dev.cairn.mvcc.Event> events = log.write(keys.stream().map(change).toList());
+    private void write(Stream<Change> changes) {
+        List<dev.cairn.mvcc.Event> events = log.write(changes.toList());
         hub.onEvents(log.currentRevision(), events);
     }
 
