@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.Gson;
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -23,6 +24,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** A headless Chromium, driven through WebDriver. It resolves no names, so it reaches only the test's servers. */
 public final class Browser implements AutoCloseable {
@@ -55,6 +57,8 @@ public final class Browser implements AutoCloseable {
                 "--disable-dev-shm-usage",
                 "--no-proxy-server",
                 "--disable-background-networking",
+                // A new certificate component aborts the TLS connections of a page that loads.
+                "--disable-component-update",
                 "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
         Map<String, Object> preferences = Map.of(
                 "download.default_directory",
@@ -169,7 +173,7 @@ public final class Browser implements AutoCloseable {
 
     /** Exceptions and violations of the content policy since the last call. Refused requests are expected. */
     List<String> errors() {
-        return post("/se/log", Map.of("type", "browser")).getAsJsonArray().asList().stream()
+        return log().asList().stream()
                 .map(JsonElement::toString)
                 .filter(entry -> entry.contains("SEVERE") && !entry.contains("\"network\""))
                 .toList();
@@ -212,6 +216,11 @@ public final class Browser implements AutoCloseable {
                         Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme)))));
     }
 
+    /** Returns the entries since the last call. */
+    private JsonArray log() {
+        return post("/se/log", Map.of("type", "browser")).getAsJsonArray();
+    }
+
     private JsonObject element(String path) {
         return post("/element", Map.of("using", "xpath", "value", SCOPE + path)).getAsJsonObject();
     }
@@ -222,17 +231,21 @@ public final class Browser implements AutoCloseable {
 
     /** Each step waits until the view is loaded, since what it uses would be replaced otherwise. */
     private Browser retry(Runnable step) {
-        await().atMost(LIMIT)
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(30))
-                .untilAsserted(() -> {
-                    assertThat(evaluate(
-                                            "!document.querySelector('main[aria-busy=true]') || !!document.querySelector('dialog')")
-                                    .getAsBoolean())
-                            .as("loaded")
-                            .isTrue();
-                    step.run();
-                });
+        try {
+            await().atMost(LIMIT)
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(30))
+                    .untilAsserted(() -> {
+                        assertThat(evaluate(
+                                                "!document.querySelector('main[aria-busy=true]') || !!document.querySelector('dialog')")
+                                        .getAsBoolean())
+                                .as("loaded")
+                                .isTrue();
+                        step.run();
+                    });
+        } catch (ConditionTimeoutException e) {
+            throw new AssertionError("The page shows: " + text() + "\nThe browser logs: " + log(), e);
+        }
         return this;
     }
 
