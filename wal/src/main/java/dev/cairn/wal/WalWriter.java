@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -105,15 +104,18 @@ public final class WalWriter implements AutoCloseable {
         if (WalDirectory.exists(directory)) {
             throw new FileAlreadyExistsException(directory.toString(), null, "log already exists");
         }
+        Path target = directory;
         if (Files.isDirectory(directory)) {
             if (!Directories.list(directory).isEmpty()) {
                 throw new DirectoryNotEmptyException(directory.toString());
             }
+            // A link may lead to another disk, and must stay.
+            target = directory.toRealPath();
         } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
             // The rename below would delete it.
             throw new NotDirectoryException(directory.toString());
         }
-        Path temporary = directory.resolveSibling(directory.getFileName() + WalFormat.TEMPORARY_SUFFIX);
+        Path temporary = target.resolveSibling(target.getFileName() + WalFormat.TEMPORARY_SUFFIX);
         WalFiles.deleteFlatDirectory(temporary);
         WalFiles.createDirectories(temporary);
         WalSegmentName name = new WalSegmentName(0, 0);
@@ -134,10 +136,8 @@ public final class WalWriter implements AutoCloseable {
             appender.flush();
             segment.channel().force(true);
             Directories.sync(temporary);
-            // An empty directory may already exist, for example a volume that an operator has mounted for the log.
-            Files.move(temporary, directory, StandardCopyOption.REPLACE_EXISTING);
+            WalFiles.replaceEmptyDirectory(temporary, target);
             segment.moved(directory.resolve(name.fileName()));
-            WalFiles.syncParent(directory);
             Deque<WalReader.Held> held = new ArrayDeque<>(List.of(new WalReader.Held(name, segment)));
             return new WalWriter(
                     directory, options, new WalContents(metadata, hardState, entries.size(), false), held, appender);

@@ -172,6 +172,17 @@ class WalWriterTest {
     }
 
     @Test
+    void shouldCreateTheLogWhereALinkLeads() throws IOException {
+        Path target = Files.createDirectories(temp.resolve("volume/log"));
+        Files.createSymbolicLink(log, target);
+
+        WalWriter.create(log, Logs.METADATA, Logs.SMALL).close();
+
+        assertThat(log).isSymbolicLink();
+        assertThat(target.resolve(Logs.FIRST_SEGMENT)).exists();
+    }
+
+    @Test
     void shouldReplaceAnIncompleteLog() throws IOException {
         Path temporary = Files.createDirectories(temp.resolve("wal.tmp"));
         Files.writeString(temporary.resolve(Logs.FIRST_SEGMENT), "half");
