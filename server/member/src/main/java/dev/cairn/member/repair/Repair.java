@@ -132,7 +132,7 @@ public final class Repair {
                 .orElse(null);
         // Earlier releases know no dry run, but may grant the request.
         if (best == null || (best.kind() == Kind.UNKNOWN && (mode != Mode.CHECK || serving || isOutdated()))) {
-            postpone("no peer that can replace a member responds");
+            postpone(ReplaceResponse.NO_PEER);
         } else if (best.kind() == Kind.UNKNOWN) {
             proceed(Mode.REPLACE, answers.keySet());
         } else if (best.kind() == Kind.READY && mode == Mode.CHECK) {

@@ -16,6 +16,11 @@ public record ReplaceResponse(
         Kind kind, String reason, MemberIdentity identity, List<Member> members, String directoryIds) {
     public static final ReplaceResponse UNKNOWN = of(Kind.UNKNOWN, "");
 
+    /** Begins a reason. Members of other builds send and recognize this text, so it must not change. */
+    static final String NO_QUORUM = "no quorum without this member: ";
+
+    static final String NO_PEER = "no peer that can replace a member responds";
+
     /** Of the responses in one round, the first kind counts. */
     public enum Kind {
         /** The cluster knows the member by this ID. It must record the ID and ask again with it. */
@@ -34,6 +39,11 @@ public record ReplaceResponse(
 
     public ReplaceResponse {
         members = List.copyOf(members);
+    }
+
+    /** Whether the peers may need the member that has asked for their quorum. */
+    boolean lacksQuorum() {
+        return reason.startsWith(NO_QUORUM) || reason.equals(NO_PEER);
     }
 
     static ReplaceResponse of(Kind kind, String reason) {

@@ -106,11 +106,11 @@ public final class Replacements {
         } else if (!parts.config().allowReplacements()) {
             reply.accept(refuse(request, "a peer has --allow-replacements=false"));
         } else if (!parts.status().hasLeader()) {
-            reply.accept(ReplaceResponse.of(Kind.WAIT, "no quorum without this member: the peer has no leader"));
+            reply.accept(ReplaceResponse.of(Kind.WAIT, ReplaceResponse.NO_QUORUM + "the peer has no leader"));
         } else if (connected <= view.voters().size() / 2) {
             // At once, because the member that asks may be needed for the quorum.
             String count = connected + " of " + view.voters().size() + " voters are connected";
-            reply.accept(ReplaceResponse.of(Kind.WAIT, "no quorum without this member: " + count));
+            reply.accept(ReplaceResponse.of(Kind.WAIT, ReplaceResponse.NO_QUORUM + count));
         } else if (request.mode() != Mode.REPLACE || busy.compareAndSet(false, true)) {
             new Serving(request, mayAsk, reply).next();
         } else {
@@ -146,7 +146,7 @@ public final class Replacements {
             parts.reads()
                     .await(Completion.of(
                             index -> step(parts.cluster().view()),
-                            error -> postpone("no quorum without this member: " + error.message())));
+                            error -> postpone(ReplaceResponse.NO_QUORUM + error.message())));
         }
 
         private void step(Cluster.View view) {

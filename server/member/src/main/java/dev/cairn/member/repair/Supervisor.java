@@ -96,6 +96,10 @@ public final class Supervisor implements Duty {
     private String directoryIds = "";
     private @Nullable Repair round;
     private int rounds;
+
+    /** Whether the pause follows a run. The member can then start on its files, and may be needed for a quorum. */
+    private boolean hasRun;
+
     private long dueNanos;
     private long pollNanos;
 
@@ -313,10 +317,10 @@ public final class Supervisor implements Duty {
                 .log();
         rounds = 0;
         dueNanos = nowNanos;
-        // A member that can start on its files may be needed for a quorum.
+        hasRun = member != null;
         boolean hasReadDamage =
                 member != null && damage != null && member.failure().isDone();
-        limitNanos = nowNanos + (member == null ? 30 : hasReadDamage ? 5 : 0) * SECOND;
+        limitNanos = nowNanos + (!hasRun ? 30 : hasReadDamage ? 5 : 0) * SECOND;
         return true;
     }
 
@@ -359,6 +363,9 @@ public final class Supervisor implements Duty {
             over = true;
         } else {
             rounds++;
+            if (hasRun && rounds > 1 && answer.lacksQuorum()) {
+                limitNanos = nowNanos;
+            }
             postpone(answer.reason(), nowNanos);
         }
     }

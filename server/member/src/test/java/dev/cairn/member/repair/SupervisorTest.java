@@ -449,6 +449,24 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Test
+    void shouldShortenThePauseAfterAFailedReadOnlyWithoutAQuorum() throws Exception {
+        startFailure = null;
+        fake.difference = "the hashes differ";
+        Supervisor supervisor = run(process(), 2);
+        Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
+        run(supervisor, 45);
+        assertThat(running).isNull();
+        run(supervisor, 15);
+
+        fake.quorum = false;
+        Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
+        run(supervisor, 15);
+
+        assertThat(starts).isEqualTo(3);
+        assertThat(running).isNotNull();
+    }
+
+    @Test
     void shouldAskAnEarlierReleaseOnlyOnceItHasStopped() throws Exception {
         firstPeerIsEarlier = true;
         startFailure = null;
