@@ -125,11 +125,6 @@ final class SegmentFile implements AutoCloseable {
         file = target;
     }
 
-    /** Updates the path after the directory of the file was moved. */
-    void moved(Path target) {
-        file = target;
-    }
-
     /** Writes the remaining bytes of a buffer. */
     void write(ByteBuffer bytes, long offset) throws IOException {
         claim(offset + bytes.remaining());

@@ -1,5 +1,6 @@
 package dev.cairn.wal;
 
+import dev.cairn.files.Directories;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -64,6 +65,6 @@ public final class WalRepair {
             }
             target.force(true);
         }
-        WalFiles.syncParent(file);
+        Directories.syncParent(file);
     }
 }

@@ -83,8 +83,9 @@ public final class WalWriter implements AutoCloseable {
     }
 
     /**
-     * Creates a log that starts with the snapshot record (0, 0). It is built in {@code <directory>.tmp} and renamed, so
-     * that a crash leaves either no log or a complete one.
+     * Creates a log that starts with the snapshot record (0, 0). Its segment is written under a temporary name, so
+     * that a crash leaves either no log or a complete one. An existing directory stays: it may be a link or a mount
+     * point.
      *
      * @throws FileAlreadyExistsException if there is already a log
      * @throws NotDirectoryException if something else than a directory has that name
@@ -104,23 +105,19 @@ public final class WalWriter implements AutoCloseable {
         if (WalDirectory.exists(directory)) {
             throw new FileAlreadyExistsException(directory.toString(), null, "log already exists");
         }
-        Path target = directory;
+        Path temporary = directory.resolve("first" + WalFormat.TEMPORARY_SUFFIX);
         if (Files.isDirectory(directory)) {
-            if (!Directories.list(directory).isEmpty()) {
+            if (!Directories.list(directory).stream().allMatch(temporary::equals)) {
                 throw new DirectoryNotEmptyException(directory.toString());
             }
-            // A link may lead to another disk, and must stay.
-            target = directory.toRealPath();
         } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
-            // The rename below would delete it.
             throw new NotDirectoryException(directory.toString());
+        } else {
+            Directories.createPrivate(directory);
         }
-        Path temporary = target.resolveSibling(target.getFileName() + WalFormat.TEMPORARY_SUFFIX);
-        WalFiles.deleteFlatDirectory(temporary);
-        WalFiles.createDirectories(temporary);
+        Directories.syncParent(directory);
         WalSegmentName name = new WalSegmentName(0, 0);
-        SegmentFile segment =
-                SegmentFile.create(options.files, temporary.resolve(name.fileName()), options.segmentBytes);
+        SegmentFile segment = SegmentFile.create(options.files, temporary, options.segmentBytes);
         try {
             segment.fill(Math.min(START_BYTES, options.segmentBytes), () -> false);
             WalAppender appender = new WalAppender(segment, 0, new ChainedCrc(), options.bufferBytes, options.listener);
@@ -135,9 +132,8 @@ public final class WalWriter implements AutoCloseable {
             }
             appender.flush();
             segment.channel().force(true);
-            Directories.sync(temporary);
-            WalFiles.replaceEmptyDirectory(temporary, target);
-            segment.moved(directory.resolve(name.fileName()));
+            segment.rename(directory.resolve(name.fileName()));
+            Directories.sync(directory);
             Deque<WalReader.Held> held = new ArrayDeque<>(List.of(new WalReader.Held(name, segment)));
             return new WalWriter(
                     directory, options, new WalContents(metadata, hardState, entries.size(), false), held, appender);

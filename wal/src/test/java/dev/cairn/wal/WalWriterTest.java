@@ -184,9 +184,7 @@ class WalWriterTest {
 
     @Test
     void shouldReplaceAnIncompleteLog() throws IOException {
-        Path temporary = Files.createDirectories(temp.resolve("wal.tmp"));
-        Files.writeString(temporary.resolve(Logs.FIRST_SEGMENT), "half");
-        Files.createDirectories(log);
+        Path temporary = Files.writeString(Files.createDirectories(log).resolve("first.tmp"), "half");
 
         WalWriter.create(log, Logs.METADATA, Logs.SMALL).close();
 

@@ -35,7 +35,7 @@ class RecoveryTest {
     @Test
     void shouldRefuseTheDataDirectoryAsTheDirectoryOfTheLog() throws Exception {
         assertRefused(temp.resolve("data"), "directory not empty");
-        assertThat(temp.resolve("data.tmp")).doesNotExist();
+        assertThat(temp.resolve("data/first.tmp")).doesNotExist();
     }
 
     private void assertRefused(Path wal, String reason) throws Exception {
