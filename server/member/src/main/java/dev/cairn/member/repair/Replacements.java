@@ -103,14 +103,14 @@ public final class Replacements {
         if (clusterId != 0 && clusterId != local.clusterId()) {
             String own = MemberIdentity.hex(clusterId);
             reply.accept(refuse(request, "this member belongs to cluster " + own + ", but its peer does not"));
-        } else if (!parts.config().allowReplacements()) {
-            reply.accept(refuse(request, "a peer has --allow-replacements=false"));
         } else if (!parts.status().hasLeader()) {
             reply.accept(ReplaceResponse.of(Kind.WAIT, ReplaceResponse.NO_QUORUM + "the peer has no leader"));
         } else if (connected <= view.voters().size() / 2) {
             // At once, because the member that asks may be needed for the quorum.
             String count = connected + " of " + view.voters().size() + " voters are connected";
             reply.accept(ReplaceResponse.of(Kind.WAIT, ReplaceResponse.NO_QUORUM + count));
+        } else if (!parts.config().allowReplacements()) {
+            reply.accept(refuse(request, "a peer has --allow-replacements=false"));
         } else if (request.mode() != Mode.REPLACE || busy.compareAndSet(false, true)) {
             new Serving(request, mayAsk, reply).next();
         } else {
