@@ -245,7 +245,7 @@ final class SimStorage {
                 state.identity(),
                 state.snapshots(),
                 paths.snap(),
-                root(),
+                paths.lmdb(),
                 this::store,
                 Runnable::run,
                 ReceivedStores.Listener.NONE);

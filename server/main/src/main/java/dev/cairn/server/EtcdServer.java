@@ -135,7 +135,7 @@ public final class EtcdServer implements AutoCloseable {
                 state.identity(),
                 state.snapshots(),
                 config.memberDir().resolve("snap"),
-                config.memberDir(),
+                config.memberDir().resolve("lmdb"),
                 host.storage()::replacement,
                 pools.storeWork,
                 storageMeter);

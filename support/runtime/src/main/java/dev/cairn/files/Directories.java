@@ -2,14 +2,17 @@ package dev.cairn.files;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /** Directory operations that the JDK lacks. Stateless. */
@@ -45,6 +48,21 @@ public final class Directories {
         }
         Files.createDirectories(
                 directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
+
+    /** Whether the path is a mount point, which cannot be renamed. False for a link to one. Writes nothing. */
+    public static boolean isMountPoint(Path path) {
+        if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+            return false;
+        }
+        // Device numbers do not show a bind mount. Linux compares the mounts before it looks for the file.
+        String absent = UUID.randomUUID().toString();
+        try {
+            Files.move(path.resolve(absent), path.resolve("..").resolve(absent), StandardCopyOption.ATOMIC_MOVE);
+            return false;
+        } catch (IOException e) {
+            return e instanceof AtomicMoveNotSupportedException;
+        }
     }
 
     /** Deletes a file, or a directory with its content, if it exists. Does not follow links. */

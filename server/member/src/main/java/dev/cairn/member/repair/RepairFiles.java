@@ -11,6 +11,7 @@ import dev.cairn.wal.WalDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
@@ -183,7 +184,11 @@ public class RepairFiles {
     private static long bytes(Path directory) throws IOException {
         long bytes = 0;
         for (Path file : list(directory)) {
-            bytes += Files.size(file);
+            try {
+                bytes += Files.size(file);
+            } catch (NoSuchFileException e) {
+                // A temporary file of a defragmentation or an import is gone.
+            }
         }
         return bytes;
     }

@@ -1,5 +1,6 @@
 package dev.cairn.storage.directory;
 
+import dev.cairn.files.Directories;
 import dev.cairn.files.FileFailures;
 import dev.cairn.files.FileOwner;
 import dev.cairn.files.RegularFiles;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *     snap/                    Raft snapshots, in etcd's format; databases received with them
  *         db.taken-over        the imported database of an etcd that ran here before
  *     lmdb/                    the store
- *     lmdb.&lt;n&gt;.tmp/            a store that is being built; deleted after a crash
+ *         lmdb.&lt;n&gt;.tmp/        a store that is being built; deleted after a crash
  *     recovering               exists while etcdutl recover exchanges the files
  *     before-recover-&lt;time&gt;/   the files that it has replaced
  * </pre>
@@ -118,6 +119,16 @@ public final class DataDirectory implements AutoCloseable {
         }
         try (var files = Files.list(wal)) {
             return files.anyMatch(file -> file.getFileName().toString().endsWith(".wal"));
+        }
+    }
+
+    /** For a command that is about to rename these directories, and must not fail halfway. */
+    public static void refuseMountPoints(Path... directories) throws StartException {
+        for (Path directory : directories) {
+            if (Directories.isMountPoint(directory)) {
+                throw new StartException(directory + " is a mount point and cannot be renamed; copy the data directory"
+                        + " with 'cp -a', and use the copy");
+            }
         }
     }
 

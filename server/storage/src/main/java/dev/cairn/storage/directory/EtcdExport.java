@@ -84,6 +84,7 @@ public final class EtcdExport {
                             ? dataDir + " already has an etcd database, and no Cairn store"
                             : dataDir + " has no store");
         }
+        DataDirectory.refuseMountPoints(lmdb);
         try (DataDirectory directory = DataDirectory.openNow(dataDir, member, walDir)) {
             Optional<String> foreign = ForeignLog.find(directory);
             if (foreign.isPresent()) {

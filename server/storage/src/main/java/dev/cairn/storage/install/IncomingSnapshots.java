@@ -97,7 +97,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
 
     /**
      * @param snap the directory for databases until they are applied
-     * @param member the directory in which stores are built
+     * @param lmdb the directory of the member's store
      * @param stores returns the options of a store in one of its subdirectories
      * @param removing runs the removal of stores that are not needed
      */
@@ -105,7 +105,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
             MemberIdentity identity,
             SnapStore files,
             Path snap,
-            Path member,
+            Path lmdb,
             Function<Path, StoreOptions> stores,
             Executor removing,
             Listener listener) {
@@ -113,7 +113,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         this.identity = identity;
         this.files = files;
         this.snap = snap;
-        this.staging = new StagingStores(member, stores);
+        this.staging = new StagingStores(lmdb, stores);
         this.listener = listener;
     }
 

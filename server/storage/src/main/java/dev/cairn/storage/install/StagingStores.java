@@ -7,40 +7,39 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The directories in which new stores are built: {@code member/lmdb.<n>.tmp}. They are on the same file system as the
- * member's store, so that a rename can replace it. Directories that exist at start are left over from a crash and are
- * removed. Thread-safe.
+ * The directories in which new stores are built: {@code member/lmdb/lmdb.<n>.tmp}. From there a rename can replace the
+ * member's store, even if that has a volume of its own. Directories that exist at start are left over from a crash and
+ * are removed. Thread-safe.
  */
 final class StagingStores {
     private static final String PREFIX = "lmdb.";
     private static final String SUFFIX = ".tmp";
     static final String DATA_FILE = "data.mdb";
 
-    private final Path member;
+    private final Path lmdb;
     private final Function<Path, StoreOptions> options;
     private final AtomicLong last = new AtomicLong();
 
     /**
-     * @param member the directory that contains the directory of the member's store
+     * @param lmdb the directory of the member's store
      * @param options returns the options of a store in the given directory
      */
-    StagingStores(Path member, Function<Path, StoreOptions> options) {
-        this.member = member;
+    StagingStores(Path lmdb, Function<Path, StoreOptions> options) {
+        this.lmdb = lmdb;
         this.options = options;
     }
 
     /** Creates a new, empty directory. */
     Path create() throws IOException {
-        Path directory = member.resolve(PREFIX + last.incrementAndGet() + SUFFIX);
+        Path directory = lmdb.resolve(PREFIX + last.incrementAndGet() + SUFFIX);
         remove(directory);
-        return Files.createDirectory(
-                directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        Directories.createPrivate(directory);
+        return directory;
     }
 
     StoreOptions options(Path directory) {
@@ -49,7 +48,15 @@ final class StagingStores {
 
     /** Removes all staging directories. Call at start, when none is in use. */
     void removeAll() throws IOException {
-        for (Path directory : Directories.list(member)) {
+        // Older builds create them next to the store's directory.
+        removeAllIn(lmdb.resolveSibling("."));
+        if (Files.isDirectory(lmdb)) {
+            removeAllIn(lmdb);
+        }
+    }
+
+    private static void removeAllIn(Path parent) throws IOException {
+        for (Path directory : Directories.list(parent)) {
             String name = directory.getFileName().toString();
             if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
                 remove(directory);

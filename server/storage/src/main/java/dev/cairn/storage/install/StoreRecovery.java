@@ -77,7 +77,7 @@ public final class StoreRecovery {
         if (member == null) {
             throw new IllegalArgumentException("store has no parent directory: " + lmdb);
         }
-        this.staging = new StagingStores(member, stores);
+        this.staging = new StagingStores(lmdb, stores);
         this.lastRun = new LastRun(member, wal);
     }
 

@@ -85,7 +85,7 @@ public final class FileExchange {
     }
 
     private boolean isLogSeparate() {
-        return !wal.equals(member.resolve("wal")) || Files.isSymbolicLink(wal);
+        return !wal.equals(member.resolve("wal")) || Files.isSymbolicLink(wal) || Directories.isMountPoint(wal);
     }
 
     /** Moves the files of a restored member next to those that they replace. */

@@ -9,6 +9,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.directory.LogTail;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
@@ -62,6 +63,7 @@ public final class QuorumRecovery {
 
     /** @param revisionBump positive */
     public Result run(String name, List<String> peerUrls, long revisionBump) throws IOException, StartException {
+        DataDirectory.refuseMountPoints(work.resolveSibling("lmdb"), work.resolveSibling("snap"));
         // IDs are derived from a token. A random one keeps two recoveries of one cluster apart.
         long id = MemberIdentity.memberId(peerUrls, UUID.randomUUID().toString());
         RestoredCluster cluster = new RestoredCluster(

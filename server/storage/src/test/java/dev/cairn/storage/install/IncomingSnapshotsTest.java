@@ -48,7 +48,7 @@ class IncomingSnapshotsTest {
                 new MemberIdentity(1, 17),
                 new SnapStore(snap),
                 snap,
-                member,
+                member.resolve("lmdb"),
                 path -> StoreOptions.lmdb(path, 0),
                 Runnable::run,
                 ReceivedStores.Listener.NONE);

@@ -96,6 +96,7 @@ class StoreRecoveryTest {
             assertThat(left.map(file -> file.getFileName().toString()))
                     .containsExactlyInAnyOrder("wal", "snap", "lmdb");
         }
+        assertThat(lmdb).isDirectoryNotContaining("glob:**.tmp");
     }
 
     // Import of a data directory of etcd.
@@ -172,9 +173,10 @@ class StoreRecoveryTest {
     void shouldRestartAnInterruptedImport() throws Exception {
         log(50).close();
         Databases.member(40, 20).write(snap.resolve("db"));
-        Path half = Files.createDirectory(member.resolve("lmdb.1.tmp"));
-        Files.write(half.resolve("data.mdb"), new byte[70_000]);
-        Files.write(half.resolve("lock.mdb"), new byte[10]);
+        for (Path half : List.of(member.resolve("lmdb.1.tmp"), lmdb.resolve("lmdb.2.tmp"))) {
+            Files.write(Files.createDirectory(half).resolve("data.mdb"), new byte[70_000]);
+            Files.write(half.resolve("lock.mdb"), new byte[10]);
+        }
         assertRecovered(40, 20);
     }
 

@@ -1,0 +1,105 @@
+package dev.cairn.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: a directory in {@code member} may be a mount point. A command that has to rename it refuses before any change.
+ *
+ * <p>Method: each process mounts the directory onto itself, in a namespace of its own.
+ */
+@Tag("cluster")
+@Timeout(300)
+class MountPointsTest {
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void requireNamespaces() {
+        assumeTrue(
+                Command.run(mounting(directory, "true"), Group.LIMIT).exit() == 0, "Skipped: needs a mount namespace");
+    }
+
+    @Test
+    void shouldCreateAndRecoverALogOnAMountPoint() throws IOException {
+        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory)) {
+            Path wal = Files.createDirectories(server.dataDirectory().resolve("member/wal"));
+            server.through(mounting(wal).toArray(String[]::new));
+            putAndStop(server);
+
+            etcdutl(wal, "recover", "--yes", server.dataDirectory().toString()).success();
+
+            assertServes(server);
+        }
+    }
+
+    @Test
+    void shouldImportIntoAStoreOnAMountPoint() throws IOException {
+        try (ServerProcess server = ServerProcess.prepare(Group.real(), directory)) {
+            putAndStop(server);
+            Path lmdb = Files.createDirectories(server.dataDirectory().resolve("member/lmdb"));
+
+            assertServes(server.withProgram(Group.ours()).through(mounting(lmdb).toArray(String[]::new)));
+        }
+    }
+
+    @Test
+    void shouldRefuseToRenameAMountPoint() {
+        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory)) {
+            putAndStop(server);
+            String data = server.dataDirectory().toString();
+            Path lmdb = server.dataDirectory().resolve("member/lmdb");
+            Path snap = lmdb.resolveSibling("snap");
+
+            assertThat(etcdutl(lmdb, "export", "--data-dir", data).err()).contains(lmdb + " is a mount point");
+            assertThat(snap.resolve("db")).doesNotExist();
+            for (Path mounted : List.of(lmdb, snap)) {
+                assertThat(etcdutl(mounted, "recover", "--yes", data).err()).contains(mounted + " is a mount point");
+            }
+
+            assertServes(server);
+        }
+    }
+
+    private static void putAndStop(ServerProcess server) {
+        server.start();
+        try (Client client = new Client(server)) {
+            client.put("key", "value", 0);
+        }
+        server.terminate(Group.LIMIT);
+    }
+
+    private static void assertServes(ServerProcess server) {
+        server.start();
+        try (Client client = new Client(server)) {
+            assertThat(client.values("key", "")).containsExactly("value");
+        }
+    }
+
+    private static Command.Result etcdutl(Path mounted, String... arguments) {
+        List<String> program =
+                mounting(mounted, Group.ours().resolveSibling("etcdutl").toString());
+        return Command.run(Stream.concat(program.stream(), Stream.of(arguments)).toList(), Group.LIMIT);
+    }
+
+    private static List<String> mounting(Path mounted, String... command) {
+        String script = "mount --bind \"$0\" \"$0\" && exec \"$@\"";
+        return Stream.concat(
+                        Stream.of("unshare", "--map-root-user", "--mount", "sh", "-c", script, mounted.toString()),
+                        Stream.of(command))
+                .toList();
+    }
+}
