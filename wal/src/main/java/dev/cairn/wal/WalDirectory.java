@@ -1,10 +1,15 @@
 package dev.cairn.wal;
 
+import dev.cairn.files.Directories;
+import dev.cairn.files.FileOwner;
 import dev.cairn.files.RetiredFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -42,6 +47,27 @@ public final class WalDirectory {
             removed.add(directory.resolve(segment.fileName()));
         }
         return removed;
+    }
+
+    /** Makes sure that the directory of a new log exists durably, and holds nothing but an incomplete first segment. */
+    static void prepare(Path directory, Path incomplete) throws IOException {
+        if (Files.isDirectory(directory)) {
+            for (Path file : Directories.list(directory)) {
+                if (!file.equals(incomplete) && !file.endsWith(FileOwner.LOST_AND_FOUND)) {
+                    throw new DirectoryNotEmptyException(directory.toString());
+                }
+            }
+            if (!Files.isWritable(directory) && !Files.isSymbolicLink(directory)) {
+                // Root may have created it. etcd replaces it too.
+                Files.delete(directory);
+            }
+        } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            throw new NotDirectoryException(directory.toString());
+        }
+        if (!Files.isDirectory(directory)) {
+            Directories.createPrivate(directory);
+        }
+        Directories.syncParent(directory);
     }
 
     /** All segments in order. */

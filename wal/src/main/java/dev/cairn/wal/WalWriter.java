@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -84,8 +83,7 @@ public final class WalWriter implements AutoCloseable {
 
     /**
      * Creates a log that starts with the snapshot record (0, 0). Its segment is written under a temporary name, so
-     * that a crash leaves either no log or a complete one. An existing directory stays: it may be a link or a mount
-     * point.
+     * that a crash leaves either no log or a complete one. The directory may be a link or a mount point.
      *
      * @throws FileAlreadyExistsException if there is already a log
      * @throws NotDirectoryException if something else than a directory has that name
@@ -106,16 +104,7 @@ public final class WalWriter implements AutoCloseable {
             throw new FileAlreadyExistsException(directory.toString(), null, "log already exists");
         }
         Path temporary = directory.resolve("first" + WalFormat.TEMPORARY_SUFFIX);
-        if (Files.isDirectory(directory)) {
-            if (!Directories.list(directory).stream().allMatch(temporary::equals)) {
-                throw new DirectoryNotEmptyException(directory.toString());
-            }
-        } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
-            throw new NotDirectoryException(directory.toString());
-        } else {
-            Directories.createPrivate(directory);
-        }
-        Directories.syncParent(directory);
+        WalDirectory.prepare(directory, temporary);
         WalSegmentName name = new WalSegmentName(0, 0);
         SegmentFile segment = SegmentFile.create(options.files, temporary, options.segmentBytes);
         try {
@@ -139,6 +128,7 @@ public final class WalWriter implements AutoCloseable {
                     directory, options, new WalContents(metadata, hardState, entries.size(), false), held, appender);
         } catch (IOException | RuntimeException e) {
             segment.close();
+            Files.deleteIfExists(temporary);
             throw e;
         }
     }

@@ -37,6 +37,7 @@ class MountPointsTest {
     void shouldCreateAndRecoverALogOnAMountPoint() throws IOException {
         try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory)) {
             Path wal = Files.createDirectories(server.dataDirectory().resolve("member/wal"));
+            Files.createDirectory(wal.resolve("lost+found"));
             server.through(mounting(wal).toArray(String[]::new));
             putAndStop(server);
 
