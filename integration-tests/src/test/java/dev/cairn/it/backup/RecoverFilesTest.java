@@ -97,6 +97,27 @@ class RecoverFilesTest {
         assertThat(step).isGreaterThan(8);
     }
 
+    @Test
+    void shouldNotFinishARecoveryWithoutTheVolumeOfTheLog() throws Exception {
+        Path data = copy("data");
+        Path wal = data.resolve("member/wal");
+        Path volume = Files.move(wal, directory.resolve("volume"));
+        Files.createSymbolicLink(wal, volume);
+        assertThat(recoverUntil(data, wal, 0)).isFalse();
+
+        Files.delete(wal);
+        Files.createDirectory(wal);
+        assertThat(recover(data, "--yes").err()).contains("mount its volume");
+
+        Files.delete(wal);
+        Files.createSymbolicLink(wal, volume);
+        recover(data, "--yes").success();
+        try (ServerProcess server =
+                ServerProcess.prepare(Programs.ours(), directory).reserve()) {
+            assertServes(server);
+        }
+    }
+
     /** Returns whether the recovery needed no more than this many steps. */
     private static boolean recoverUntil(Path data, Path wal, int steps) throws Exception {
         WorkProgress crash = (step, done, all) -> {

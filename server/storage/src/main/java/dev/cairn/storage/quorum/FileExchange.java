@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  *         old/                          collects the old files; renamed when it has them all
  * </pre>
  *
- * <p>A log outside {@code member/wal} is exchanged in the same way within its own directory. Neither directory is
- * renamed: it may be a mount point, and a server that finds no {@code member} would found an empty cluster.
+ * <p>A separate log is exchanged in the same way within its own directory. Neither directory is renamed: it may be a
+ * mount point, and a server that finds no {@code member} would found an empty cluster. If {@code member/wal} is a mount
+ * point or a link, the record names it {@code wal/.}, because the mounts may differ at the next attempt.
  *
  * <p><b>Crash.</b> Before the commit record exists, a server finds the old files. While it exists, no server starts,
  * and {@link #finish} continues from any step.
@@ -50,6 +51,7 @@ public final class FileExchange {
 
     private final Path member;
     private final Path wal;
+    private final boolean isLogSeparate;
     private final String setAside;
 
     /** The number of steps so far, for the progress. */
@@ -57,13 +59,17 @@ public final class FileExchange {
 
     private FileExchange(Path member, Path wal, String setAside) {
         this.member = member;
-        this.wal = wal;
+        this.wal = wal.normalize();
+        this.isLogSeparate = !wal.equals(member.resolve("wal")) || Files.isSymbolicLink(wal);
         this.setAside = setAside;
     }
 
     static FileExchange create(Path dataDir, Path wal) {
+        Path log = wal.toAbsolutePath().normalize();
         return new FileExchange(
-                member(dataDir), wal.toAbsolutePath().normalize(), SET_ASIDE + TIME.format(Instant.now()));
+                member(dataDir),
+                Directories.isMountPoint(log) ? log.resolve(".") : log,
+                SET_ASIDE + TIME.format(Instant.now()));
     }
 
     /** The exchange that was committed in this data directory and not finished; empty if there is none. */
@@ -84,10 +90,6 @@ public final class FileExchange {
         return dataDir.toAbsolutePath().normalize().resolve("member");
     }
 
-    private boolean isLogSeparate() {
-        return !wal.equals(member.resolve("wal")) || Files.isSymbolicLink(wal) || Directories.isMountPoint(wal);
-    }
-
     /** Moves the files of a restored member next to those that they replace. */
     void stage(Path restored) throws IOException {
         Path staged = createStage(member);
@@ -96,7 +98,7 @@ public final class FileExchange {
         // A server that waits for the lock has created this directory before, and expects it.
         Directories.createPrivate(staged.resolve("lmdb"));
         FailPoint.RECOVER_BEFORE_STAGE.hit();
-        if (isLogSeparate()) {
+        if (isLogSeparate) {
             Path stagedLog = createStage(wal);
             for (Path file : Directories.list(restored.resolve("wal"))) {
                 // A copy, because the log may be on another disk.
@@ -139,8 +141,9 @@ public final class FileExchange {
     void commit() throws IOException {
         // Relative where possible, so that the directory may be mounted elsewhere for the next attempt.
         Path log = wal.startsWith(member) ? member.relativize(wal) : wal;
+        String name = isLogSeparate && wal.equals(member.resolve("wal")) ? log + "/." : log.toString();
         Path temporary = member.resolve(DataDirectory.RECOVERING + ".tmp");
-        RegularFiles.sync(Files.write(temporary, List.of(setAside, log.toString())));
+        RegularFiles.sync(Files.write(temporary, List.of(setAside, name)));
         FailPoint.RECOVER_BEFORE_COMMIT.hit();
         Files.move(temporary, member.resolve(DataDirectory.RECOVERING), ATOMIC_MOVE);
         Directories.sync(member);
@@ -149,16 +152,16 @@ public final class FileExchange {
     /** Completes the committed exchange. Returns the directories with the old files. */
     public List<Path> finish(WorkProgress progress) throws IOException {
         List<Path> kept = new ArrayList<>(List.of(member.resolve(setAside)));
-        if (isLogSeparate()) {
-            if (!Files.isDirectory(wal)) {
-                throw new IOException("the log was in " + wal + ", which is missing");
+        if (isLogSeparate) {
+            if (!Files.exists(wal.resolve(STAGED)) && !Files.exists(wal.resolve(setAside))) {
+                throw new IOException("the new log is missing from " + wal + "; mount its volume, and run this again");
             }
             kept.add(wal.resolve(setAside));
             exchange(wal, wal.resolve(setAside), null, progress);
         }
         Path oldMember = member.resolve(setAside).resolve("member");
         Directories.createPrivate(member.resolve(setAside));
-        exchange(member, oldMember, isLogSeparate() ? wal : null, progress);
+        exchange(member, oldMember, isLogSeparate ? wal : null, progress);
         step(progress);
         Files.delete(member.resolve(DataDirectory.RECOVERING));
         Directories.sync(member);
