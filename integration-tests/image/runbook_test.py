@@ -70,7 +70,9 @@ class RunbookTest(ControlPlane):
         result = subprocess.run(["timeout", str(SECTION_SECONDS), "bash", "-euc", script], env=environment, text=True,
                                 cwd=self.directory, stdin=subprocess.DEVNULL, capture_output=True)
         failures = "".join(f"\n{pod}: {log[-1000:]}" for pod, log in self.kubelet.failures.items())
-        self.assertEqual(result.returncode, 0, result.stdout[-2000:] + result.stderr[-3000:] + failures)
+        # The first error is the cause, and a loop may repeat another.
+        errors = f"{result.stderr[:1500]}\n...\n{result.stderr[1500:][-1500:]}"
+        self.assertEqual(result.returncode, 0, result.stdout[-2000:] + errors + failures)
         return result.stdout
 
     def assert_whole(self, count, value):
