@@ -6,6 +6,7 @@ import dev.cairn.files.RetiredFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -59,7 +60,11 @@ public final class WalDirectory {
             }
             if (!Files.isWritable(directory) && !Files.isSymbolicLink(directory)) {
                 // Root may have created it. etcd replaces it too.
-                Files.delete(directory);
+                try {
+                    Files.delete(directory);
+                } catch (FileSystemException e) {
+                    throw new IOException(directory + " is not writable; give it to the user of the server", e);
+                }
             }
         } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
             throw new NotDirectoryException(directory.toString());
