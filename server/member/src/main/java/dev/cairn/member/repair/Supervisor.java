@@ -96,10 +96,12 @@ public final class Supervisor implements Duty {
     private String directoryIds = "";
     private @Nullable Repair round;
     private int rounds;
+    private int identifications;
 
     /** Whether the pause follows a run. The member can then start on its files, and may be needed for a quorum. */
     private boolean hasRun;
 
+    private long startedNanos;
     private long dueNanos;
     private long pollNanos;
 
@@ -209,6 +211,7 @@ public final class Supervisor implements Duty {
             record = record.at(Step.NONE);
         }
         serving = false;
+        startedNanos = nowNanos;
         dueNanos = nowNanos;
         limitNanos = nowNanos + MINUTE;
     }
@@ -316,6 +319,7 @@ public final class Supervisor implements Duty {
                 .addKeyValue("reason", reason)
                 .log();
         rounds = 0;
+        identifications = 0;
         dueNanos = nowNanos;
         hasRun = member != null;
         boolean hasReadDamage =
@@ -327,9 +331,7 @@ public final class Supervisor implements Duty {
     private void ask(Pause paused, long nowNanos) throws IOException {
         // Other IDs: a volume has been mounted meanwhile.
         if (!files.servedIds().equals(directoryIds) || (round == null && rounds > 1 && nowNanos - limitNanos >= 0)) {
-            LOG.info("repair: not granted so far; examining the files again");
-            round = null;
-            onStop();
+            reopen();
             return;
         }
         if (nowNanos - dueNanos < 0) {
@@ -358,16 +360,27 @@ public final class Supervisor implements Duty {
             setAside(isContained(answer));
         } else if (answer.kind() == Kind.IDENTIFIED && !told.equals(record)) {
             save(told);
+            // Its own ID and its successor's are usual. Peers whose logs have diverged would alternate without end.
+            if (++identifications > 2) {
+                postpone("the peers disagree about the ID of this member", nowNanos);
+            }
         } else if (answer.kind() == Kind.REMOVED) {
             LOG.warn("repair: refused; this member does not belong to the cluster: {}", answer.reason());
             over = true;
         } else {
             rounds++;
-            if (hasRun && rounds > 1 && answer.lacksQuorum()) {
-                limitNanos = nowNanos;
-            }
             postpone(answer.reason(), nowNanos);
+            // At most one start a second, because the member may fail again at once.
+            if (hasRun && answer.lacksQuorum() && nowNanos - startedNanos >= SECOND) {
+                reopen();
+            }
         }
+    }
+
+    private void reopen() throws IOException {
+        LOG.info("repair: not granted so far; examining the files again");
+        round = null;
+        onStop();
     }
 
     /** Returns the outcome of the round when it has one. The next call begins another round. */

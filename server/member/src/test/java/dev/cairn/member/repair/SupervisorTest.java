@@ -206,6 +206,20 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Test
+    void shouldAskOnceASecondWhileThePeersDisagreeAboutItsId() throws Exception {
+        secondPeer = new ReplaceResponse(
+                ReplaceResponse.Kind.IDENTIFIED,
+                "",
+                new MemberIdentity(FakeCluster.ID, 9),
+                fake.cluster.view().members(),
+                SAME_HISTORY);
+
+        assertThat(run(process(), 100).waitingFor()).contains("disagree");
+        assertThat(asked).hasSizeLessThan(15);
+        assertUntouched();
+    }
+
+    @Test
     void shouldLeaveMissingFilesToAPerson() {
         startFailure = DamagedMemberException.incomplete("no write-ahead log");
 
@@ -460,9 +474,13 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
 
         fake.quorum = false;
         Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
-        run(supervisor, 15);
-
+        run(supervisor, 3);
         assertThat(starts).isEqualTo(3);
+
+        Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
+        assertThat(run(supervisor, 9).isOver()).isFalse();
+        assertThat(starts).as("at most one start a second").isEqualTo(3);
+        run(supervisor, 6);
         assertThat(running).isNotNull();
     }
 
