@@ -13,7 +13,6 @@ import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.simulation.plan.Mishap;
 import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.telemetry.metrics.RepairMetrics;
 import dev.cairn.testing.history.Request;
 import dev.cairn.virtual.VirtualClock;
 import java.util.ArrayList;
@@ -73,9 +72,8 @@ final class MishapRun {
     static Outcome compare(long seed, PlantedBug bug) {
         MishapRun repairing = new MishapRun(seed, 0, true, bug);
         Outcome with = repairing.run();
-        RepairMetrics steps = repairing.world.metrics().repair;
-        if (steps.begun.value() + steps.postponed.value() == 0) {
-            // No member has asked for a repair, so this is one more run without the flag.
+        if (!repairing.world.network().hasCarriedCalls()) {
+            // No member has asked a peer for a repair, so this is one more run without the flag.
             return with;
         }
         Outcome without = new Outcome(with.mishaps(), true, repairing.machines.size(), 0, 0);
@@ -96,16 +94,23 @@ final class MishapRun {
         // directory is to lose a voter's disk. Together with another fault, each can cost the quorum.
         boolean displaced = interrupted || machines.stream().anyMatch(SimMember::hasDisplacedARepair);
         // A forgotten member keeps restored ones from founding a cluster, as it should. So does one that was repaired.
-        boolean restored = mishaps.stream().anyMatch(mishap -> mishap.kind() == Mishap.Kind.RESTORE_FORGETS_ONE);
+        boolean restored = has(Mishap.Kind.RESTORE_FORGETS_ONE);
+        // An older copy that is not detected loses committed entries. Without the flag, these runs commit none that
+        // matter; with it, the voters can end with different memberships.
+        boolean mayDiverge = displaced && has(Mishap.Kind.OLDER_COPY);
         if (without.kept() && !with.kept()) {
             return "less data";
         }
         long refused = machines.stream().filter(SimMember::awaitsOperator).count();
-        if (with.serving() + refused < without.serving() && (!displaced || with.serving() > 0)) {
+        if (with.serving() + refused < without.serving() && (!displaced || with.serving() > 0) && !mayDiverge) {
             return "fewer members serve";
         }
         boolean longer = with.outageSeconds() - without.outageSeconds() > OUTAGE_SECONDS_MORE;
         return longer && !displaced && !(restored && everReplaced()) ? "a longer outage" : null;
+    }
+
+    private boolean has(Mishap.Kind kind) {
+        return mishaps.stream().anyMatch(mishap -> mishap.kind() == kind);
     }
 
     private boolean everReplaced() {

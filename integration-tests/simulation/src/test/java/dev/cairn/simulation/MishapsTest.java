@@ -26,10 +26,15 @@ class MishapsTest {
             return;
         }
         // These have failed: a restored member beside an empty cluster, an older copy that a quorum needs, a late
-        // volume beside a leader that differs, a late volume that was restored just before, and two damaged voters
-        // that fail to send a learner the store.
+        // volume beside a leader that differs, a late volume that was restored just before, two damaged voters
+        // that fail to send a learner the store, and a member whose ID was removed in another founding.
         LongStream found = LongStream.of(
-                270136349926146L, 15847879486834L, 45065654802466L, 1224709315920518771L, 4041184742995076652L);
+                270136349926146L,
+                15847879486834L,
+                45065654802466L,
+                1224709315920518771L,
+                4041184742995076652L,
+                -4432807369341307312L);
         List<MishapRun.Outcome> outcomes = LongStream.concat(LongStream.rangeClosed(1, 8), found)
                 .mapToObj(seed -> MishapRun.compare(seed, PlantedBug.NONE))
                 .toList();

@@ -811,8 +811,14 @@ final class SimMember implements SimNetwork.Host {
         }
 
         private boolean admits(long sender, String introduction) {
-            return !cluster.view().removed().contains(sender)
+            return !hasRemoved(sender, introduction)
                     && Objects.requireNonNull(guard).admits(bug.onIntroduction(introduction));
+        }
+
+        /** As in the peer transport, a member with that ID in another founding was not removed. */
+        private boolean hasRemoved(long sender, String introduction) {
+            return cluster.view().removed().contains(sender)
+                    && !Objects.requireNonNull(guard).isForeign(introduction);
         }
 
         /** Stands for the requests that open streams, and for the probes. */
@@ -837,10 +843,11 @@ final class SimMember implements SimNetwork.Host {
         }
 
         private void meet(Process peer) {
-            if (peer.cluster.view().removed().contains(id())) {
+            String introduction = Objects.requireNonNull(guard).introduction();
+            if (peer.hasRemoved(id(), introduction)) {
                 removed();
             } else {
-                peer.admits(id(), Objects.requireNonNull(guard).introduction());
+                peer.admits(id(), introduction);
                 admits(peer.member().id(), Objects.requireNonNull(peer.guard).introduction());
             }
         }

@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.peers.MalformedMessageException;
 import dev.cairn.peers.MessageFormat;
 import dev.cairn.peers.SnapshotSource;
@@ -74,6 +75,7 @@ final class SimNetwork {
     private Consumer<Message> listener = message -> {};
     private long lost;
     private int snapshots;
+    private boolean called;
 
     /** @param ordered whether each link keeps the order of Raft's messages */
     SimNetwork(SimScheduler scheduler, boolean ordered, PlantedBug bug) {
@@ -148,10 +150,20 @@ final class SimNetwork {
         return host == null ? member : host.address();
     }
 
-    /** Whether the member runs, and the link to it works in both directions. */
+    /** Whether the member runs, the link to it works in both directions, and the two admit each other. */
     boolean isConnected(long from, long to) {
         Host host = hosts.get(to);
-        return host != null && host.isRunning() && host.id() == to && connects(from, to);
+        return host != null
+                && host.isRunning()
+                && host.id() == to
+                && connects(from, to)
+                && !conflict(hosts.get(from), host);
+    }
+
+    private static boolean conflict(@Nullable Host one, Host other) {
+        String first = one == null ? null : one.introduction();
+        String second = other.introduction();
+        return first != null && second != null && DirectoryIds.conflict(first, second);
     }
 
     /** Transmits the messages of a member. */
@@ -165,6 +177,7 @@ final class SimNetwork {
 
     /** Transmits a request or a response that is no message of Raft, unless it is lost. */
     void call(long from, long to, Runnable arrival) {
+        called = true;
         if (!chance(faults.lossPerMille())) {
             links.send(address(from), address(to), delay(), false, () -> {
                 if (!isCut(from, to)) {
@@ -172,6 +185,10 @@ final class SimNetwork {
                 }
             });
         }
+    }
+
+    boolean hasCarriedCalls() {
+        return called;
     }
 
     /** Transmits a snapshot. It is delivered completely or not at all, and the sender is notified of the result. */
