@@ -760,7 +760,7 @@ final class SimMember implements SimNetwork.Host {
                 SmallLimits.lower(watches, chance);
             }
             guard = world.losses() == null ? null : guard(boot);
-            raftSlot.start(List.of(core.raftLoop(), this::observe));
+            raftSlot.start(List.of(core.raftLoop(), core.timeouts(), this::observe));
             logSlot.start(List.of(this::log));
             applySlot.start(List.of(apply));
             flushSlot.oversleep(FLUSH_LATE_NANOS);

@@ -225,7 +225,7 @@ public final class EtcdServer implements AutoCloseable {
         threads.scrub.start(List.of(scrub));
 
         Duty handOver = core.stallHandOver(replication.log()::busyNanos, watchdog::stalledNanos);
-        List<Duty> watching = new ArrayList<>(List.of(watchdog, handOver, services.availabilityDuty(now)));
+        var watching = new ArrayList<>(List.of(watchdog, handOver, core.timeouts(), services.availabilityDuty(now)));
         extensions.forEach(extension -> watching.addAll(extension.watchdogDuties()));
         threads.watchdog.start(watching);
         core.publish();

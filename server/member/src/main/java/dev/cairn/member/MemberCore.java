@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * One member without sockets and threads: its parts, and the Raft loop that connects them. Nothing is started here. The
  * creator must run {@link #raftLoop}, {@link Replication#log} and {@link StateMachine#apply}, together or each on its
  * own thread, {@link #flushing} on another thread, {@link #duties} on the housekeeping thread, and
- * {@link #stallHandOver} on a thread that never blocks.
+ * {@link #stallHandOver} and {@link #timeouts} on a thread that never blocks.
  *
  * <p>Created by one thread; the parts document their own threading rules. It does not own the {@link RecoveredState}.
  */
@@ -212,6 +212,11 @@ public final class MemberCore {
     /** Completes when the member is published and the cluster has a version: clients may be served. */
     public CompletableFuture<Void> published() {
         return published;
+    }
+
+    /** Ends the requests that wait outside the Raft loop, which times out all others. */
+    public Duty timeouts() {
+        return leases.renewals().timeoutDuty(replication.requestTimeout());
     }
 
     /** The duties of the housekeeping thread. */

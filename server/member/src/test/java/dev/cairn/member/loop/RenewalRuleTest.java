@@ -9,6 +9,7 @@ import dev.cairn.lease.LessorOptions;
 import dev.cairn.lease.Renewal;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -20,6 +21,7 @@ import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -206,6 +208,25 @@ class RenewalRuleTest {
 
         lessor.demote();
         assertThat(outcomes).hasSize(10_000).containsOnly(Renewal.State.NOT_PRIMARY);
+    }
+
+    @Test
+    void shouldTimeOutARenewalWhoseLeaseIsNotRevoked() throws Exception {
+        Duty timeouts = renewals.timeoutDuty(Duration.ofNanos(10 * PairedMember.TICK_NANOS));
+        lessor.grant(LEASE + 1, 2, member.now);
+        tickWithContact(21);
+        renew(LEASE + 1);
+        tickWithContact(9);
+        renew(LEASE + 1);
+        timeouts.doWork(member.now);
+        assertThat(errors).isEmpty();
+
+        tickWithContact(1);
+        timeouts.doWork(member.now);
+        lessor.demote();
+
+        assertThat(errors).containsExactly(EtcdError.TIMEOUT);
+        assertThat(outcomes).containsExactly(Renewal.State.NOT_PRIMARY);
     }
 
     private void tickWithContact(int ticks) throws IOException {
