@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Open streams that an interceptor can end against the will of their service. Thread-safe. */
 public final class CuttableStreams {
@@ -40,12 +41,13 @@ public final class CuttableStreams {
         }
     }
 
-    /** A stream that can be ended by the server. Its fields are confined to the event loop of its connection. */
+    /** A stream that can be ended by the server. Its listener is confined to the event loop of its connection. */
     private final class BoundCall<Q, R> extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
         private final Executor eventLoop;
         private ServerCall.Listener<Q> listener = new ServerCall.Listener<>() {};
-        /** Written on the event loop. Handlers that respond on other threads read it too. */
-        private volatile boolean ended;
+
+        /** Handlers may close on other threads. Whoever sets this closes the call. */
+        private final AtomicBoolean ended = new AtomicBoolean();
 
         BoundCall(ServerCall<Q, R> call, Executor eventLoop) {
             super(call);
@@ -54,10 +56,9 @@ public final class CuttableStreams {
 
         void cut(Status status) {
             eventLoop.execute(() -> {
-                if (ended || isCancelled()) {
+                if (isCancelled() || ended.getAndSet(true)) {
                     return;
                 }
-                ended = true;
                 streams.remove(this);
                 delegate().close(status, new Metadata());
                 // Makes the handler release what it holds for the stream.
@@ -67,15 +68,14 @@ public final class CuttableStreams {
 
         @Override
         public void sendMessage(R message) {
-            if (!ended) {
+            if (!ended.get()) {
                 super.sendMessage(message);
             }
         }
 
         @Override
         public void close(Status ending, Metadata trailers) {
-            if (!ended) {
-                ended = true;
+            if (!ended.getAndSet(true)) {
                 streams.remove(this);
                 super.close(ending, trailers);
             }
@@ -83,7 +83,7 @@ public final class CuttableStreams {
 
         @Override
         public boolean isCancelled() {
-            return ended || super.isCancelled();
+            return ended.get() || super.isCancelled();
         }
 
         private final class Following extends ForwardingServerCallListener<Q> {
@@ -94,7 +94,7 @@ public final class CuttableStreams {
 
             @Override
             public void onMessage(Q message) {
-                if (!ended) {
+                if (!ended.get()) {
                     super.onMessage(message);
                 }
             }
@@ -112,7 +112,7 @@ public final class CuttableStreams {
             }
 
             private void end() {
-                ended = true;
+                ended.set(true);
                 streams.remove(BoundCall.this);
             }
         }
