@@ -128,7 +128,11 @@ public final class WalWriter implements AutoCloseable {
                     directory, options, new WalContents(metadata, hardState, entries.size(), false), held, appender);
         } catch (IOException | RuntimeException e) {
             segment.close();
-            Files.deleteIfExists(temporary);
+            try {
+                Files.deleteIfExists(temporary);
+            } catch (IOException second) {
+                e.addSuppressed(second);
+            }
             throw e;
         }
     }
