@@ -362,7 +362,8 @@ public final class Supervisor implements Duty {
             save(told);
             // Its own ID and its successor's are usual. Peers whose logs have diverged would alternate without end.
             if (++identifications > 2) {
-                postpone("the peers disagree about the ID of this member", nowNanos);
+                rounds++;
+                postpone("the peers disagree about the membership", nowNanos);
             }
         } else if (answer.kind() == Kind.REMOVED) {
             LOG.warn("repair: refused; this member does not belong to the cluster: {}", answer.reason());

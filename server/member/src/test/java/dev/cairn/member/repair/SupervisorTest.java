@@ -214,8 +214,12 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
                 fake.cluster.view().members(),
                 SAME_HISTORY);
 
-        assertThat(run(process(), 100).waitingFor()).contains("disagree");
+        Supervisor supervisor = run(process(), 100);
+        assertThat(supervisor.waitingFor()).contains("disagree");
         assertThat(asked).hasSizeLessThan(15);
+
+        run(supervisor, 250);
+        assertThat(starts).isEqualTo(2);
         assertUntouched();
     }
 
