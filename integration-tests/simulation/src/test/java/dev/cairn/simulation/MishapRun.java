@@ -13,6 +13,7 @@ import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.simulation.plan.Mishap;
 import dev.cairn.telemetry.metrics.Metrics;
+import dev.cairn.telemetry.metrics.RepairMetrics;
 import dev.cairn.testing.history.Request;
 import dev.cairn.virtual.VirtualClock;
 import java.util.ArrayList;
@@ -53,6 +54,9 @@ final class MishapRun {
     private final List<Member> founders = new ArrayList<>();
     private int outageSeconds;
 
+    /** How many different lists of members the running processes have at the end. */
+    private long memberships;
+
     /** Whether a mishap has come between the removal of a voter and the promotion of its successor. */
     private boolean interrupted;
 
@@ -72,8 +76,9 @@ final class MishapRun {
     static Outcome compare(long seed, PlantedBug bug) {
         MishapRun repairing = new MishapRun(seed, 0, true, bug);
         Outcome with = repairing.run();
-        if (!repairing.world.network().hasCarriedCalls()) {
-            // No member has asked a peer for a repair, so this is one more run without the flag.
+        RepairMetrics steps = repairing.world.metrics().repair;
+        if (steps.begun.value() + steps.postponed.value() == 0) {
+            // No member has asked for a repair, so this is one more run without the flag.
             return with;
         }
         Outcome without = new Outcome(with.mishaps(), true, repairing.machines.size(), 0, 0);
@@ -97,16 +102,18 @@ final class MishapRun {
         boolean restored = has(Mishap.Kind.RESTORE_FORGETS_ONE);
         // An older copy that is not detected loses committed entries. Without the flag, these runs commit none that
         // matter; with it, the voters can end with different memberships.
-        boolean mayDiverge = displaced && has(Mishap.Kind.OLDER_COPY);
+        boolean diverged = displaced && has(Mishap.Kind.OLDER_COPY) && memberships > 1;
+        // A twin that waits at another's address sends nothing, so only races decide the outage.
+        boolean idleTwin = has(Mishap.Kind.TWIN) && !world.network().hasCarriedCalls();
         if (without.kept() && !with.kept()) {
             return "less data";
         }
         long refused = machines.stream().filter(SimMember::awaitsOperator).count();
-        if (with.serving() + refused < without.serving() && (!displaced || with.serving() > 0) && !mayDiverge) {
+        if (with.serving() + refused < without.serving() && (!displaced || with.serving() > 0) && !diverged) {
             return "fewer members serve";
         }
         boolean longer = with.outageSeconds() - without.outageSeconds() > OUTAGE_SECONDS_MORE;
-        return longer && !displaced && !(restored && everReplaced()) ? "a longer outage" : null;
+        return longer && !displaced && !idleTwin && !(restored && everReplaced()) ? "a longer outage" : null;
     }
 
     private boolean has(Mishap.Kind kind) {
@@ -185,6 +192,14 @@ final class MishapRun {
             serving = readForASecond();
             outageSeconds += serving.isEmpty() ? 1 : 0;
         }
+        memberships = machines.stream()
+                .map(SimMember::process)
+                .filter(Objects::nonNull)
+                .map(process -> process.cluster.view().members().stream()
+                        .map(Member::id)
+                        .toList())
+                .distinct()
+                .count();
         long replaced = machines.stream()
                 .filter(machine -> machine.id() != machine.address())
                 .count();

@@ -27,14 +27,15 @@ class MishapsTest {
         }
         // These have failed: a restored member beside an empty cluster, an older copy that a quorum needs, a late
         // volume beside a leader that differs, a late volume that was restored just before, two damaged voters
-        // that fail to send a learner the store, and a member whose ID was removed in another founding.
+        // that fail to send a learner the store, a member whose ID was removed in another founding, and an idle twin.
         LongStream found = LongStream.of(
                 270136349926146L,
                 15847879486834L,
                 45065654802466L,
                 1224709315920518771L,
                 4041184742995076652L,
-                -4432807369341307312L);
+                -4432807369341307312L,
+                6588766981577134173L);
         List<MishapRun.Outcome> outcomes = LongStream.concat(LongStream.rangeClosed(1, 8), found)
                 .mapToObj(seed -> MishapRun.compare(seed, PlantedBug.NONE))
                 .toList();
