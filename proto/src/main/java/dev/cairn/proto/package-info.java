@@ -1,4 +1,4 @@
-/** The parts of etcd's API that its {@code .proto} files lack: errors and versions. The subpackages are generated. */
+/** What etcd's {@code .proto} files lack: errors, versions and transaction builders. The subpackages are generated. */
 @NullMarked
 package dev.cairn.proto;
 

@@ -133,7 +133,7 @@ public final class TxnEvaluator {
         }
         TxnResponse.Builder response = execute(request);
         meterTxn();
-        return response.setHeader(header(revision())).build();
+        return response.setHeader(WriteScope.header(revision())).build();
     }
 
     private void meterTxn() {
@@ -360,9 +360,5 @@ public final class TxnEvaluator {
 
     private long revision() {
         return scope == null ? current : scope.revision();
-    }
-
-    private static ResponseHeader header(long revision) {
-        return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 }

@@ -276,7 +276,7 @@ public final class WriteScope implements AutoCloseable {
         }
     }
 
-    private static ResponseHeader header(long revision) {
+    static ResponseHeader header(long revision) {
         return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 

@@ -1,8 +1,8 @@
 package dev.cairn.server;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
-import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -109,10 +109,7 @@ final class ClassCacheWarmup {
         kv.range(range().toBuilder().setSerializable(true).setKeysOnly(true).build());
         kv.range(range().toBuilder().setLimit(1).setRevision(first).build());
         kv.txn(TxnRequest.newBuilder()
-                .addCompare(Compare.newBuilder()
-                        .setKey(KEY)
-                        .setTarget(Compare.CompareTarget.MOD)
-                        .setModRevision(first))
+                .addCompare(TxnOps.modified(KEY, first))
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put()))
                 .addFailure(RequestOp.newBuilder().setRequestRange(range()))
                 .build());

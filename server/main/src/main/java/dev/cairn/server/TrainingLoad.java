@@ -1,8 +1,8 @@
 package dev.cairn.server;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
-import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
@@ -61,10 +61,7 @@ final class TrainingLoad {
                     .setValue(object(random, i % 5 == 0 ? LARGE_BYTES : SMALL_BYTES))
                     .setLease(i % 5 == 1 ? lease : 0);
             kv.txn(TxnRequest.newBuilder()
-                    .addCompare(Compare.newBuilder()
-                            .setKey(key)
-                            .setTarget(Compare.CompareTarget.MOD)
-                            .setModRevision(revision))
+                    .addCompare(TxnOps.modified(key, revision))
                     .addSuccess(RequestOp.newBuilder().setRequestPut(put))
                     .addFailure(RequestOp.newBuilder().setRequestRange(get))
                     .build());

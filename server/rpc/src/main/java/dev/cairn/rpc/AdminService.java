@@ -215,13 +215,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     private static boolean fits(ByteString text, int bytesMax, StreamObserver<?> call) {
         if (text.size() > bytesMax) {
-            refuse(call, Status.INVALID_ARGUMENT, "argument of " + text.size() + " bytes; the limit is " + bytesMax);
+            Calls.refuse(
+                    call, Status.INVALID_ARGUMENT, "argument of " + text.size() + " bytes; the limit is " + bytesMax);
         }
         return text.size() <= bytesMax;
-    }
-
-    private static void refuse(StreamObserver<?> call, Status status, String reason) {
-        Calls.refuse(call, status.withDescription("etcdserver: " + reason).asRuntimeException());
     }
 
     @Override

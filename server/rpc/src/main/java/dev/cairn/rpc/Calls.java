@@ -108,4 +108,8 @@ final class Calls {
         }
         call.onError(error);
     }
+
+    static void refuse(StreamObserver<?> call, Status status, String reason) {
+        refuse(call, status.withDescription("etcdserver: " + reason).asRuntimeException());
+    }
 }

@@ -8,6 +8,7 @@ import dev.cairn.admin.diagnosis.CostlyCall;
 import dev.cairn.member.access.Access;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -90,7 +91,7 @@ public final class ClientMeter {
             return Kind.WRITE;
         }
         if (request instanceof TxnRequest txn) {
-            return RequestChecks.isReadOnly(txn) ? Kind.READ : Kind.WRITE;
+            return TxnOps.isReadOnly(txn) ? Kind.READ : Kind.WRITE;
         }
         return request instanceof RangeRequest ? Kind.READ : Kind.OTHER;
     }

@@ -17,6 +17,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -231,7 +232,7 @@ public final class KvService {
         if (error == null) {
             error = RequestChecks.txn(request, txnOperationsMax);
         }
-        if (error == null && RequestChecks.isReadOnly(request)) {
+        if (error == null && TxnOps.isReadOnly(request)) {
             Caller caller = Caller.current();
             Read read = (who, endSlice) -> {
                 try {

@@ -28,17 +28,18 @@ final class QuotaChange {
         Optional<String> withoutExtended = first(
                 members, each -> !quotas.hasExtended() && !each.getReport().getExtendedQuotas());
         if (QuotaRules.hasNegativeLimit(quota)) {
-            refuse(call, Status.INVALID_ARGUMENT, "the limits of a quota must not be negative");
+            Calls.refuse(call, Status.INVALID_ARGUMENT, "the limits of a quota must not be negative");
         } else if (withoutQuotas.isPresent()) {
-            refuse(call, Status.FAILED_PRECONDITION, "all members must support quotas, but " + withoutQuotas.get());
+            Calls.refuse(
+                    call, Status.FAILED_PRECONDITION, "all members must support quotas, but " + withoutQuotas.get());
         } else if (withoutExtended.isPresent() && quota.getMaxHistoryBytes() > 0) {
-            refuse(
+            Calls.refuse(
                     call,
                     Status.FAILED_PRECONDITION,
                     "all members must support limits on history, but " + withoutExtended.get());
         } else if (!quotas.suspended().isEmpty()) {
             // Their resumption could overwrite this change.
-            refuse(
+            Calls.refuse(
                     call,
                     Status.FAILED_PRECONDITION,
                     "the quotas of the restored snapshot are suspended until all members respond and support that");
@@ -59,9 +60,5 @@ final class QuotaChange {
                             : "runs etcd " + each.getVersion() + " or a Cairn without them";
             return "member \"" + each.getName() + "\" (" + Long.toHexString(each.getId()) + ") " + state;
         });
-    }
-
-    private static void refuse(StreamObserver<?> call, Status status, String reason) {
-        Calls.refuse(call, status.withDescription("etcdserver: " + reason).asRuntimeException());
     }
 }

@@ -59,12 +59,6 @@ final class RequestChecks {
         return error;
     }
 
-    /** Whether no operation of either branch can write. As in etcd, a nested transaction counts as one that can. */
-    static boolean isReadOnly(TxnRequest request) {
-        return request.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
-                && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
-    }
-
     /** Whether a read-only transaction may be answered from local state. */
     static boolean isSerializable(TxnRequest request) {
         return request.getSuccessList().stream()

@@ -1,6 +1,7 @@
 package dev.cairn.v2;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.mvccpb.KeyValue;

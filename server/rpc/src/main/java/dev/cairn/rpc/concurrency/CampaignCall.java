@@ -2,6 +2,7 @@ package dev.cairn.rpc.concurrency;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
@@ -30,9 +31,9 @@ final class CampaignCall extends Contender<CampaignResponse> {
     @Override
     TxnRequest entering() {
         return TxnRequest.newBuilder()
-                .addCompare(Keys.createdAt(key, 0))
-                .addSuccess(Keys.put(key, value, lease))
-                .addFailure(Keys.range(Keys.only(key)))
+                .addCompare(TxnOps.created(key, 0))
+                .addSuccess(TxnOps.put(key, value, lease))
+                .addFailure(TxnOps.range(Keys.only(key)))
                 .build();
     }
 

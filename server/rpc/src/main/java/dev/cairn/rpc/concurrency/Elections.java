@@ -1,6 +1,7 @@
 package dev.cairn.rpc.concurrency;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 
 /** The transactions of a leader, which take effect only while the key is still the elected one. */
@@ -9,15 +10,15 @@ final class Elections {
 
     static TxnRequest proclaiming(ByteString key, long revision, ByteString value, long lease) {
         return TxnRequest.newBuilder()
-                .addCompare(Keys.createdAt(key, revision))
-                .addSuccess(Keys.put(key, value, lease))
+                .addCompare(TxnOps.created(key, revision))
+                .addSuccess(TxnOps.put(key, value, lease))
                 .build();
     }
 
     static TxnRequest resigning(ByteString key, long revision) {
         return TxnRequest.newBuilder()
-                .addCompare(Keys.createdAt(key, revision))
-                .addSuccess(Keys.delete(key))
+                .addCompare(TxnOps.created(key, revision))
+                .addSuccess(TxnOps.delete(key))
                 .build();
     }
 }

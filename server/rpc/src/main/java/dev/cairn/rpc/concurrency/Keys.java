@@ -3,13 +3,10 @@ package dev.cairn.rpc.concurrency;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest.SortOrder;
 import dev.cairn.proto.etcdserverpb.RangeRequest.SortTarget;
-import dev.cairn.proto.etcdserverpb.RequestOp;
 
 /**
  * The keys of locks and elections, and the requests about them. Client libraries that implement locks themselves use
@@ -62,30 +59,5 @@ final class Keys {
 
     static DeleteRangeRequest deletion(ByteString key) {
         return DeleteRangeRequest.newBuilder().setKey(key).build();
-    }
-
-    /** Compares the revision at which the key was created; 0 means that the key does not exist. */
-    static Compare createdAt(ByteString key, long revision) {
-        return Compare.newBuilder()
-                .setKey(key)
-                .setTarget(Compare.CompareTarget.CREATE)
-                .setResult(Compare.CompareResult.EQUAL)
-                .setCreateRevision(revision)
-                .build();
-    }
-
-    static RequestOp put(ByteString key, ByteString value, long lease) {
-        return RequestOp.newBuilder()
-                .setRequestPut(
-                        PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease))
-                .build();
-    }
-
-    static RequestOp range(RangeRequest request) {
-        return RequestOp.newBuilder().setRequestRange(request).build();
-    }
-
-    static RequestOp delete(ByteString key) {
-        return RequestOp.newBuilder().setRequestDeleteRange(deletion(key)).build();
     }
 }

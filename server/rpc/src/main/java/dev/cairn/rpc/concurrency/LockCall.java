@@ -2,6 +2,7 @@ package dev.cairn.rpc.concurrency;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -27,11 +28,11 @@ final class LockCall extends Contender<LockResponse> {
     TxnRequest entering() {
         RangeRequest holder = Keys.first(name);
         return TxnRequest.newBuilder()
-                .addCompare(Keys.createdAt(key, 0))
-                .addSuccess(Keys.put(key, ByteString.EMPTY, lease))
-                .addSuccess(Keys.range(holder))
-                .addFailure(Keys.range(Keys.only(key)))
-                .addFailure(Keys.range(holder))
+                .addCompare(TxnOps.created(key, 0))
+                .addSuccess(TxnOps.put(key, ByteString.EMPTY, lease))
+                .addSuccess(TxnOps.range(holder))
+                .addFailure(TxnOps.range(Keys.only(key)))
+                .addFailure(TxnOps.range(holder))
                 .build();
     }
 

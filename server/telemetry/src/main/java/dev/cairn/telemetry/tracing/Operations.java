@@ -1,6 +1,7 @@
 package dev.cairn.telemetry.tracing;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -54,7 +55,7 @@ final class Operations {
                     false);
         }
         if (request instanceof TxnRequest txn) {
-            return new Operation("txn", txn(txn), reads(txn));
+            return new Operation("txn", txn(txn), TxnOps.isReadOnly(txn));
         }
         if (request instanceof CompactionRequest compaction) {
             return new Operation(
@@ -123,7 +124,7 @@ final class Operations {
                 .put("compare_len", txn.getCompareCount())
                 .put("success_len", txn.getSuccessCount())
                 .put("failure_len", txn.getFailureCount())
-                .put("read_only", reads(txn))
+                .put("read_only", TxnOps.isReadOnly(txn))
                 .build();
     }
 
@@ -137,11 +138,6 @@ final class Operations {
                 .mapToLong(op -> op.getRequestPut().getLease())
                 .findFirst()
                 .orElse(-1);
-    }
-
-    private static boolean reads(TxnRequest txn) {
-        return txn.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
-                && txn.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
     }
 
     private static String keyOf(RequestOp op) {

@@ -1,4 +1,4 @@
-package dev.cairn.v2;
+package dev.cairn.proto;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.Compare;
@@ -6,35 +6,36 @@ import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 
-/** Pure functions that build the operations and comparisons of transactions. */
-final class TxnOps {
+/** Pure functions that build and classify the parts of transactions. */
+public final class TxnOps {
     private TxnOps() {}
 
-    static RequestOp range(ByteString key) {
+    public static RequestOp range(ByteString key) {
         return RequestOp.newBuilder()
                 .setRequestRange(RangeRequest.newBuilder().setKey(key))
                 .build();
     }
 
-    static RequestOp range(RangeRequest range) {
+    public static RequestOp range(RangeRequest range) {
         return RequestOp.newBuilder().setRequestRange(range).build();
     }
 
-    static RequestOp put(ByteString key, ByteString value, long lease) {
+    public static RequestOp put(ByteString key, ByteString value, long lease) {
         return RequestOp.newBuilder()
                 .setRequestPut(
                         PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease))
                 .build();
     }
 
-    static RequestOp delete(ByteString key) {
+    public static RequestOp delete(ByteString key) {
         return RequestOp.newBuilder()
                 .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
                 .build();
     }
 
-    static RequestOp delete(ByteString key, ByteString end) {
+    public static RequestOp delete(ByteString key, ByteString end) {
         return RequestOp.newBuilder()
                 .setRequestDeleteRange(
                         DeleteRangeRequest.newBuilder().setKey(key).setRangeEnd(end))
@@ -42,7 +43,7 @@ final class TxnOps {
     }
 
     /** The key was created at the given revision; 0 means that the key does not exist. */
-    static Compare created(ByteString key, long revision) {
+    public static Compare created(ByteString key, long revision) {
         return Compare.newBuilder()
                 .setKey(key)
                 .setTarget(Compare.CompareTarget.CREATE)
@@ -51,7 +52,7 @@ final class TxnOps {
                 .build();
     }
 
-    static Compare modified(ByteString key, long revision) {
+    public static Compare modified(ByteString key, long revision) {
         return Compare.newBuilder()
                 .setKey(key)
                 .setTarget(Compare.CompareTarget.MOD)
@@ -61,7 +62,7 @@ final class TxnOps {
     }
 
     /** The range is empty. */
-    static Compare empty(ByteString key, ByteString end) {
+    public static Compare empty(ByteString key, ByteString end) {
         return Compare.newBuilder()
                 .setKey(key)
                 .setRangeEnd(end)
@@ -72,7 +73,7 @@ final class TxnOps {
     }
 
     /** No key in the range was modified after the given revision. */
-    static Compare unchangedSince(ByteString key, ByteString end, long revision) {
+    public static Compare unchangedSince(ByteString key, ByteString end, long revision) {
         return Compare.newBuilder()
                 .setKey(key)
                 .setRangeEnd(end)
@@ -80,5 +81,11 @@ final class TxnOps {
                 .setResult(Compare.CompareResult.LESS)
                 .setModRevision(revision + 1)
                 .build();
+    }
+
+    /** Whether no operation of either branch can write. As in etcd, a nested transaction counts as one that can. */
+    public static boolean isReadOnly(TxnRequest request) {
+        return request.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
+                && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
     }
 }
