@@ -2,6 +2,7 @@ package dev.cairn.proxy;
 
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.GoText;
 import dev.cairn.transport.tls.TlsException;
 import dev.cairn.transport.tls.UpstreamTls;
 import java.io.IOException;
@@ -54,7 +55,8 @@ final class Endpoints {
                     + (discovery.serviceName().isEmpty() ? "" : "-" + discovery.serviceName());
             try {
                 for (Names.Service offered : names.services("_" + service + "._tcp." + discovery.domain())) {
-                    found.add(new Found(scheme + "://" + place(offered.target(), offered.port()), offered));
+                    found.add(
+                            new Found(scheme + "://" + GoText.joinHostPort(offered.target(), offered.port()), offered));
                 }
             } catch (UnknownNameException e) {
                 errors.add("error querying DNS SRV records for _" + service + " " + e.getMessage());
@@ -127,10 +129,5 @@ final class Endpoints {
                 secured.startHandshake();
             }
         }
-    }
-
-    /** Formats host and port; a host that contains colons is put in brackets. */
-    static String place(String host, int port) {
-        return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
     }
 }

@@ -8,6 +8,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.gotext.GoText;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.transport.tls.SelfSignedCertificate;
 import dev.cairn.transport.tls.TlsException;
@@ -113,7 +114,7 @@ record PortSettings(FlagValues values, Names names) {
             return "0.0.0.0:" + parts.port();
         }
         try {
-            return Endpoints.place(names.address(parts.host()).getHostAddress(), parts.number());
+            return GoText.joinHostPort(names.address(parts.host()).getHostAddress(), parts.number());
         } catch (UnknownNameException e) {
             throw new ConfigException("listen tcp: " + e.getMessage());
         }

@@ -32,4 +32,9 @@ public final class GoText {
             }
         };
     }
+
+    /** Like Go's {@code net.JoinHostPort}: a host with colons is put in brackets. */
+    public static String joinHostPort(String host, int port) {
+        return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
+    }
 }

@@ -1,6 +1,7 @@
 package dev.cairn.admin.diagnosis;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.gotext.GoText;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.ClientLoad;
@@ -317,7 +318,7 @@ public final class ClientTable {
     private static String text(Object address) {
         if (address instanceof InetSocketAddress socket) {
             String host = text(socket.getAddress());
-            return (host.contains(":") ? "[" + host + "]" : host) + ":" + socket.getPort();
+            return GoText.joinHostPort(host, socket.getPort());
         }
         if (address instanceof InetAddress host) {
             return host.getHostAddress();

@@ -3,6 +3,7 @@ package dev.cairn.cluster.discovery;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.GoText;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -127,7 +128,7 @@ public final class SrvDiscovery {
                 continue;
             }
             String node = self != null && !name.isEmpty() ? name : String.valueOf(unnamed++);
-            String url = scheme + "://" + (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + offered.port();
+            String url = scheme + "://" + GoText.joinHostPort(host, offered.port());
             if (self != null && !self.scheme().equals(scheme)) {
                 error = "bootstrap at " + url + " from DNS for " + service + " has scheme mismatch with expected peer "
                         + self.text();

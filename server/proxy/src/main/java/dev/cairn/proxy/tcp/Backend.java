@@ -1,5 +1,6 @@
 package dev.cairn.proxy.tcp;
 
+import dev.cairn.gotext.GoText;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A target for connections. Thread-safe: only its active state changes. */
@@ -49,6 +50,6 @@ public final class Backend {
     /** Host and port as shown in log lines. */
     @Override
     public String toString() {
-        return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
+        return GoText.joinHostPort(host, port);
     }
 }

@@ -5,6 +5,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.gotext.GoText;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -121,7 +122,7 @@ public final class PeerUrlComparison {
         while (true) {
             try {
                 String address = names.address(url.host()).getHostAddress();
-                String place = (address.indexOf(':') >= 0 ? "[" + address + "]" : address) + ":" + url.port();
+                String place = GoText.joinHostPort(address, url.port());
                 LOG.atInfo()
                         .setMessage("resolved URL Host")
                         .addKeyValue("url", url.text())

@@ -5,6 +5,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.GoText;
 import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
@@ -223,7 +224,7 @@ public final class EndpointResolver extends NameResolverProvider {
                                 .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, "localhost")
                                 .build());
             }
-            String authority = (url.host().indexOf(':') < 0 ? url.host() : "[" + url.host() + "]") + ":" + url.port();
+            String authority = GoText.joinHostPort(url.host(), url.port());
             boolean parsed = hasUriHost(authority);
             SocketAddress proxy = proxied && parsed
                     ? arguments.getProxyDetector().proxyFor(InetSocketAddress.createUnresolved(url.host(), url.port()))

@@ -1,6 +1,7 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.config.EtcdUrl;
+import dev.cairn.gotext.GoText;
 import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -70,6 +71,6 @@ public final class ListenAddress {
         }
         InetAddress host = inet.getAddress();
         String name = host == null ? inet.getHostString() : host.getHostAddress();
-        return (name.indexOf(':') < 0 ? name : "[" + name + "]") + ":" + inet.getPort();
+        return GoText.joinHostPort(name, inet.getPort());
     }
 }
