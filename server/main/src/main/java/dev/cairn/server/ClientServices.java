@@ -14,7 +14,9 @@ import dev.cairn.member.membership.LeadershipTransfer;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.meter.MemberMeter;
+import dev.cairn.member.thread.DelayedTasks;
 import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.member.version.Downgrades;
@@ -33,7 +35,6 @@ import dev.cairn.rpc.TracedProposer;
 import dev.cairn.rpc.concurrency.ElectionService;
 import dev.cairn.rpc.concurrency.LocalCalls;
 import dev.cairn.rpc.concurrency.LockService;
-import dev.cairn.rpc.concurrency.Renewals;
 import dev.cairn.storage.snapshot.SnapshotStreams;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.tracing.Tracing;
@@ -61,7 +62,7 @@ final class ClientServices {
     private final Access access;
     private final Reconfiguration reconfiguration;
     private final LeaderWatch leaderWatch;
-    private final Renewals renewals = new Renewals();
+    private final DelayedTasks renewals = new DelayedTasks(NanoClock.SYSTEM, LocalCalls.RENEWAL_INTERVAL);
     private final LearnerInterceptor learners;
     private final List<ServerInterceptor> interceptors;
     private final List<ServerServiceDefinition> own;
@@ -174,7 +175,7 @@ final class ClientServices {
     }
 
     /** Renews the leases of waiting calls. */
-    Renewals renewals() {
+    DelayedTasks renewals() {
         return renewals;
     }
 

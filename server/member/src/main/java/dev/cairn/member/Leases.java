@@ -55,7 +55,8 @@ public final class Leases {
                 replication.reads(),
                 replication.revocations()::contains,
                 proposer,
-                clock);
+                clock,
+                replication.requestTimeout());
     }
 
     private static LessorOptions options(ServerConfig config) {

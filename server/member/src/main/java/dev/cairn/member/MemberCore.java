@@ -216,7 +216,7 @@ public final class MemberCore {
 
     /** Ends the requests that wait outside the Raft loop, which times out all others. */
     public Duty timeouts() {
-        return leases.renewals().timeoutDuty(replication.requestTimeout());
+        return leases.renewals().timeoutDuty();
     }
 
     /** The duties of the housekeeping thread. */

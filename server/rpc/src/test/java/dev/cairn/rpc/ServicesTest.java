@@ -62,6 +62,7 @@ import io.grpc.BindableService;
 import io.grpc.Metadata;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -222,7 +223,8 @@ class ServicesTest {
                         reads,
                         lease -> false,
                         (request, done) -> done.fail(EtcdError.TIMEOUT),
-                        System::nanoTime),
+                        System::nanoTime,
+                        Duration.ofSeconds(7)),
                 new Leader(),
                 (request, completion) -> completion.fail(EtcdError.TIMEOUT),
                 reads,

@@ -71,7 +71,8 @@ class LeaseForwardingTest {
                 reads,
                 lease -> false,
                 (request, done) -> done.fail(EtcdError.STOPPED),
-                System::nanoTime);
+                System::nanoTime,
+                Duration.ofSeconds(7));
         new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1), this::read, responses).addTo(router);
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.restore();

@@ -140,7 +140,8 @@ class PeerHashClientTest {
                 reads,
                 lease -> false,
                 (request, done) -> done.fail(EtcdError.STOPPED),
-                System::nanoTime);
+                System::nanoTime,
+                Duration.ofSeconds(7));
         LeaseForwarding leases = new LeaseForwarding(
                 lessor, reads, renewals, Duration.ofSeconds(1), Runnable::run, store.responseMemory());
         return pages.router(leases, () -> new StatusHandlers.Versions("", "", ""));

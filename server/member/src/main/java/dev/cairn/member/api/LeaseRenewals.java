@@ -2,6 +2,7 @@ package dev.cairn.member.api;
 
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.Renewal;
+import dev.cairn.member.thread.DelayedTasks;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.EtcdError;
@@ -9,9 +10,7 @@ import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
 import java.time.Duration;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongPredicate;
 
 /**
@@ -36,16 +35,10 @@ public final class LeaseRenewals {
     private final LongPredicate revocationPending;
     private final Proposer proposer;
     private final NanoClock clock;
+    private final DelayedTasks timeouts;
 
     /** The tasks that the lessor holds, also for renewals that have timed out. */
     private final AtomicInteger expired = new AtomicInteger();
-
-    /** In the order of arrival. Whoever removes a renewal answers it. */
-    private final ConcurrentSkipListMap<Long, Waiting> waiting = new ConcurrentSkipListMap<>();
-
-    private final AtomicLong arrivals = new AtomicLong();
-
-    private record Waiting(long sinceNanos, Completion<Renewal> then) {}
 
     /**
      * @param leadership waits for the quorum; at once while heartbeats are answered in time
@@ -58,13 +51,15 @@ public final class LeaseRenewals {
             ReadGate reads,
             LongPredicate revocationPending,
             Proposer proposer,
-            NanoClock clock) {
+            NanoClock clock,
+            Duration timeout) {
         this.revocationPending = revocationPending;
         this.lessor = lessor;
         this.leadership = leadership;
         this.reads = reads;
         this.proposer = proposer;
         this.clock = clock;
+        this.timeouts = new DelayedTasks(clock, timeout);
     }
 
     /** Completes with RENEWED, UNKNOWN or NOT_PRIMARY. Fails as a read or a proposal does, but not by a new leader. */
@@ -115,30 +110,21 @@ public final class LeaseRenewals {
             then.fail(EtcdError.TOO_MANY_REQUESTS);
             return;
         }
-        long number = arrivals.incrementAndGet();
-        waiting.put(number, new Waiting(clock.nanos(), then));
+        DelayedTasks.Handle timeout = timeouts.schedule(() -> then.fail(EtcdError.TIMEOUT));
         lessor.whenSettled(lease, () -> {
             expired.decrementAndGet();
-            if (waiting.remove(number) != null) {
+            if (timeout.cancel()) {
                 renew(lease, then);
             }
         });
     }
 
     /**
-     * Fails the renewals that have waited this long for a revocation. A sole voter keeps leading while it is stalled,
+     * Fails the renewals that have waited too long for a revocation. A sole voter keeps leading while it is stalled,
      * so nothing else ends them. The duty sets no deadline: it needs a thread that runs regularly and never blocks.
      */
-    public Duty timeoutDuty(Duration limit) {
-        long limitNanos = limit.toNanos();
-        return nowNanos -> {
-            waiting.forEach((number, renewal) -> {
-                if (clock.nanos() - renewal.sinceNanos() >= limitNanos && waiting.remove(number) != null) {
-                    renewal.then().fail(EtcdError.TIMEOUT);
-                }
-            });
-            return 0;
-        };
+    public Duty timeoutDuty() {
+        return nowNanos -> timeouts.doWork(clock.nanos());
     }
 
     private void clearCheckpoint(long lease, Completion<Renewal> then) {

@@ -62,7 +62,8 @@ class RenewalRuleTest {
                 member.loops.reads,
                 member.loops.revocations::contains,
                 member.loops.proposals,
-                setup.clock);
+                setup.clock,
+                Duration.ofNanos(10 * PairedMember.TICK_NANOS));
         member.tick(1);
         member.receive(responseToLastHeartbeat());
     }
@@ -212,7 +213,7 @@ class RenewalRuleTest {
 
     @Test
     void shouldTimeOutARenewalWhoseLeaseIsNotRevoked() throws Exception {
-        Duty timeouts = renewals.timeoutDuty(Duration.ofNanos(10 * PairedMember.TICK_NANOS));
+        Duty timeouts = renewals.timeoutDuty();
         lessor.grant(LEASE + 1, 2, member.now);
         tickWithContact(21);
         renew(LEASE + 1);

@@ -1,5 +1,6 @@
 package dev.cairn.rpc.concurrency;
 
+import dev.cairn.member.thread.DelayedTasks;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
@@ -15,6 +16,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -26,16 +28,19 @@ import org.jspecify.annotations.Nullable;
  * Makes inner calls to the services that clients use. Confined to the event loop of the outer call.
  */
 public final class LocalCalls implements MemberCalls {
+    /** For the lease of a waiting call. Two renewals may fail before it expires. */
+    public static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(Session.TTL_SECONDS / 3);
+
     /** The services for inner calls of all callers. Thread-safe. */
     public static final class Services {
         private final MethodTable methods;
-        private final Renewals renewals;
+        private final DelayedTasks renewals;
 
         /**
          * @param services without interceptors: the outer call has passed them already, and its context identifies the
          *     caller
          */
-        public Services(List<ServerServiceDefinition> services, Renewals renewals) {
+        public Services(List<ServerServiceDefinition> services, DelayedTasks renewals) {
             this.renewals = renewals;
             this.methods = new MethodTable(services);
         }
@@ -165,7 +170,7 @@ public final class LocalCalls implements MemberCalls {
      */
     private final class Keeper {
         private final long lease;
-        private Runnable leaveQueue = () -> {};
+        private DelayedTasks.Handle scheduled = () -> false;
         private @Nullable Receiver<?, ?> renewal;
         private boolean stopped;
 
@@ -174,7 +179,7 @@ public final class LocalCalls implements MemberCalls {
         }
 
         void renewLater() {
-            leaveQueue = services.renewals.enter(() -> post(this::renew));
+            scheduled = services.renewals.schedule(() -> post(this::renew));
         }
 
         private void renew() {
@@ -190,7 +195,7 @@ public final class LocalCalls implements MemberCalls {
 
         void stop() {
             stopped = true;
-            leaveQueue.run();
+            scheduled.cancel();
             endRenewal();
         }
 

@@ -2,6 +2,8 @@ package dev.cairn.rpc.concurrency;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.member.thread.DelayedTasks;
+import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
@@ -35,7 +37,7 @@ class LocalCallsTest {
 
     private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
-    private final Renewals renewals = new Renewals();
+    private final DelayedTasks renewals = new DelayedTasks(NanoClock.SYSTEM, LocalCalls.RENEWAL_INTERVAL);
     private final Leases leases = new Leases();
     private final Watches watches = new Watches();
     private MemberCalls calls;
@@ -224,7 +226,7 @@ class LocalCallsTest {
     void shouldRenewUntilStopped() {
         Runnable stop = calls.keepAlive(5);
         for (int i = 1; i <= 3; i++) {
-            assertThat(renewals.doWork(System.nanoTime() + Renewals.INTERVAL_NANOS))
+            assertThat(renewals.doWork(System.nanoTime() + LocalCalls.RENEWAL_INTERVAL.toNanos()))
                     .isEqualTo(1);
             runTasks();
             assertThat(events.stream().filter("renewal of 5"::equals)).hasSize(i);
@@ -237,7 +239,8 @@ class LocalCallsTest {
     @Test
     void shouldNotRenewWhenStoppedWhileDue() {
         Runnable stop = calls.keepAlive(5);
-        assertThat(renewals.doWork(System.nanoTime() + Renewals.INTERVAL_NANOS)).isEqualTo(1);
+        assertThat(renewals.doWork(System.nanoTime() + LocalCalls.RENEWAL_INTERVAL.toNanos()))
+                .isEqualTo(1);
         stop.run();
         runTasks();
         assertThat(events).isEmpty();
