@@ -362,14 +362,12 @@ public final class Supervisor implements Duty {
             save(told);
             // Its own ID and its successor's are usual. Peers whose logs have diverged would alternate without end.
             if (++identifications > 2) {
-                rounds++;
                 postpone("the peers disagree about the membership", nowNanos);
             }
         } else if (answer.kind() == Kind.REMOVED) {
             LOG.warn("repair: refused; this member does not belong to the cluster: {}", answer.reason());
             over = true;
         } else {
-            rounds++;
             postpone(answer.reason(), nowNanos);
             // At most one start a second, because the member may fail again at once.
             if (hasRun && answer.lacksQuorum() && nowNanos - startedNanos >= SECOND) {
@@ -411,6 +409,7 @@ public final class Supervisor implements Duty {
     }
 
     private void postpone(String reason, long nowNanos) {
+        rounds++;
         host.metrics().postponed.increment();
         if (!reason.equals(waitingFor) || nowNanos - loggedNanos >= MINUTE) {
             loggedNanos = nowNanos;

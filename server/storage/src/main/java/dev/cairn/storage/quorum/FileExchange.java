@@ -57,19 +57,17 @@ public final class FileExchange {
     /** The number of steps so far, for the progress. */
     private int steps;
 
-    private FileExchange(Path member, Path wal, String setAside) {
+    private FileExchange(Path member, Path wal, boolean isMountPoint, String setAside) {
         this.member = member;
-        this.wal = wal.normalize();
-        this.isLogSeparate = !wal.equals(member.resolve("wal")) || Files.isSymbolicLink(wal);
+        this.wal = wal;
+        this.isLogSeparate = isMountPoint || !wal.equals(member.resolve("wal")) || Files.isSymbolicLink(wal);
         this.setAside = setAside;
     }
 
     static FileExchange create(Path dataDir, Path wal) {
         Path log = wal.toAbsolutePath().normalize();
         return new FileExchange(
-                member(dataDir),
-                Directories.isMountPoint(log) ? log.resolve(".") : log,
-                SET_ASIDE + TIME.format(Instant.now()));
+                member(dataDir), log, Directories.isMountPoint(log), SET_ASIDE + TIME.format(Instant.now()));
     }
 
     /** The exchange that was committed in this data directory and not finished; empty if there is none. */
@@ -83,7 +81,8 @@ public final class FileExchange {
         if (lines.size() != 2 || !lines.get(0).startsWith(SET_ASIDE)) {
             throw new IOException(record + " is damaged");
         }
-        return Optional.of(new FileExchange(member, member.resolve(lines.get(1)), lines.get(0)));
+        Path log = member.resolve(lines.get(1));
+        return Optional.of(new FileExchange(member, log.normalize(), log.endsWith("."), lines.get(0)));
     }
 
     private static Path member(Path dataDir) {
