@@ -120,6 +120,8 @@ class RunbookTest(ControlPlane):
         self.assert_founds_only_once()
         revision = self.assert_whole(3, "later")
 
+        with self.assertRaisesRegex(AssertionError, "set SOUND to another pod"):
+            self.shell(self.page["Lost volume"][0], LOST="etcd-0", SOUND="etcd-0")
         self.shell(*self.section("Lost volume"), LOST="etcd-0", SOUND="etcd-2")
         self.assertEqual(self.assert_whole(3, "later"), revision)
 
