@@ -129,11 +129,6 @@ public final class RaftNode {
      *
      * @return the resulting membership, to be stored with snapshots
      */
-    public ConfState applyConfChange(ConfChange change) {
-        return machine.applyConfChange(change.asV2());
-    }
-
-    /** Like {@link #applyConfChange(ConfChange)}, for a change of several nodes. */
     public ConfState applyConfChange(ConfChangeV2 change) {
         return machine.applyConfChange(change);
     }

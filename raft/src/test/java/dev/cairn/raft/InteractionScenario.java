@@ -413,7 +413,7 @@ final class InteractionScenario {
                 case CONF_CHANGE -> {
                     ConfChange change = ConfChangeFormat.decode(entry.data());
                     update = change.context();
-                    members = node.raft.applyConfChange(change);
+                    members = node.raft.applyConfChange(change.asV2());
                 }
                 case CONF_CHANGE_V2 -> {
                     ConfChangeV2 change = ConfChangeFormat.decodeV2(entry.data());

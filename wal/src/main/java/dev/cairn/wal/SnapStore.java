@@ -15,12 +15,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
  * The {@code .snap} files of a member, and the databases received with them.
@@ -81,23 +79,21 @@ public final class SnapStore {
         return target;
     }
 
-    /** The newest snapshot that can be read. Files that cannot be read are renamed to {@code .broken}. */
-    public Optional<Snapshot> loadNewest() throws IOException {
-        return load(snapshot -> true);
-    }
-
     /**
-     * The newest snapshot that can be read and that has a record in the log.
+     * The newest snapshot that can be read and that has a record in the log. Newer files that cannot be read are
+     * renamed to {@code .broken}.
      *
      * @param recorded the result of {@link WalReader#validSnapshots}
      */
     public Optional<Snapshot> loadNewest(Collection<SnapshotMetadata> recorded) throws IOException {
-        Set<Place> places = new HashSet<>();
-        for (SnapshotMetadata each : recorded) {
-            places.add(new Place(each.index(), each.term()));
+        Set<Place> places = recorded.stream().map(Place::of).collect(Collectors.toSet());
+        for (Path file : snapshots()) {
+            Optional<Snapshot> snapshot = read(file);
+            if (snapshot.isPresent() && places.contains(Place.of(snapshot.get().metadata()))) {
+                return snapshot;
+            }
         }
-        return load(snapshot -> places.contains(
-                new Place(snapshot.metadata().index(), snapshot.metadata().term())));
+        return Optional.empty();
     }
 
     /** The snapshot files that cannot be read. They are not renamed. */
@@ -135,7 +131,7 @@ public final class SnapStore {
     /** Removes received databases of snapshots before this index, because they have been applied or are outdated. */
     public List<Path> purgeDatabases(long index) throws IOException {
         List<Path> removed = new ArrayList<>();
-        for (Path file : list()) {
+        for (Path file : Directories.list(directory)) {
             Optional<Long> of = SnapFormat.databaseIndex(file);
             if (of.isPresent() && Long.compareUnsigned(of.get(), index) < 0 && RetiredFile.deleteIfExists(file)) {
                 removed.add(file);
@@ -147,7 +143,7 @@ public final class SnapStore {
     /** Removes incomplete files that a crash has left. Must be called before anything else at startup. */
     public List<Path> removeTemporaries() throws IOException {
         List<Path> removed = new ArrayList<>();
-        for (Path file : list()) {
+        for (Path file : Directories.list(directory)) {
             String name = file.getFileName().toString();
             boolean temporary = name.startsWith(TEMPORARY_PREFIX) || name.startsWith(DATABASE_TEMPORARY_PREFIX);
             if (temporary && Files.deleteIfExists(file)) {
@@ -160,16 +156,6 @@ public final class SnapStore {
     /** The file that contains a database received with a snapshot, until it is applied. */
     public Path databaseFile(long index) {
         return directory.resolve(SnapFormat.databaseFileName(index));
-    }
-
-    private Optional<Snapshot> load(Predicate<Snapshot> wanted) throws IOException {
-        for (Path file : snapshots()) {
-            Optional<Snapshot> snapshot = read(file);
-            if (snapshot.isPresent() && wanted.test(snapshot.get())) {
-                return snapshot;
-            }
-        }
-        return Optional.empty();
     }
 
     private Optional<Snapshot> read(Path file) throws IOException {
@@ -196,17 +182,15 @@ public final class SnapStore {
     }
 
     private List<Path> snapshots() throws IOException {
-        return list().stream()
+        return Directories.list(directory).stream()
                 .filter(SnapFormat::isSnapName)
                 .sorted(NEWEST_FIRST)
                 .toList();
     }
 
-    private List<Path> list() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.toList();
+    private record Place(long index, long term) {
+        static Place of(SnapshotMetadata metadata) {
+            return new Place(metadata.index(), metadata.term());
         }
     }
-
-    private record Place(long index, long term) {}
 }

@@ -20,6 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SnapStoreTest {
+    private static final List<SnapshotMetadata> RECORDED = Stream.of(
+                    snapshot(2, 10), snapshot(2, 20), snapshot(2, 255), snapshot(10, 30))
+            .map(Snapshot::metadata)
+            .toList();
+
     @TempDir
     Path directory;
 
@@ -32,12 +37,12 @@ class SnapStoreTest {
 
     @Test
     void shouldLoadTheNewest() throws IOException {
-        assertThat(store.loadNewest()).isEmpty();
+        assertThat(store.loadNewest(RECORDED)).isEmpty();
         store.save(snapshot(2, 20));
         Path newest = store.save(snapshot(10, 30));
         store.save(snapshot(2, 255));
 
-        assertThat(store.loadNewest()).contains(snapshot(10, 30));
+        assertThat(store.loadNewest(RECORDED)).contains(snapshot(10, 30));
         assertThat(newest).hasFileName("000000000000000a-000000000000001e.snap");
         assertThat(Files.getPosixFilePermissions(newest)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
@@ -66,7 +71,7 @@ class SnapStoreTest {
             byte[] damaged = whole.clone();
             damaged[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
             Files.write(newest, damaged);
-            Snapshot loaded = store.loadNewest().orElseThrow();
+            Snapshot loaded = store.loadNewest(RECORDED).orElseThrow();
             // The highest bits of an encoded 32-bit number are ignored, so a file with one of them changed is still
             // valid.
             if (!loaded.equals(snapshot(2, 20))) {
@@ -81,7 +86,7 @@ class SnapStoreTest {
         assertThat(brokenFiles).isGreaterThanOrEqualTo(whole.length * Byte.SIZE - 3);
         for (int cut = 0; cut < whole.length; cut++) {
             Files.write(newest, Arrays.copyOf(whole, cut));
-            assertThat(store.loadNewest()).as("cut at %d", cut).contains(snapshot(2, 10));
+            assertThat(store.loadNewest(RECORDED)).as("cut at %d", cut).contains(snapshot(2, 10));
         }
     }
 

@@ -293,7 +293,7 @@ final class RawMember implements RaftHost, AutoCloseable {
 
     private void apply(RaftNode running, Entry entry) {
         if (entry.type() == EntryType.CONF_CHANGE) {
-            running.applyConfChange(ConfChangeFormat.decode(entry.data()));
+            running.applyConfChange(ConfChangeFormat.decode(entry));
             return;
         }
         try {

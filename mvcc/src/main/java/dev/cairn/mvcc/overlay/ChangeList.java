@@ -34,11 +34,6 @@ public final class ChangeList {
         size++;
     }
 
-    /** The number of versions. Exact for the apply loop, and for any thread once the list no longer grows. */
-    int size() {
-        return size;
-    }
-
     /** The first revision in the list; null when the list is empty. */
     public @Nullable Revision firstRevision() {
         Version version = first.versions[0];

@@ -9,7 +9,6 @@ import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.format.Version;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.HistoryReader;
-import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
 import java.nio.ByteBuffer;
@@ -67,11 +66,6 @@ final class DeferredKeyValues extends DeferredRange {
         this.pin = pin;
         this.tag = (byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
         this.memory = memory;
-    }
-
-    @Override
-    void add(RangeCursor cursor) throws KvException {
-        add(cursor.revision(), cursor.id(), cursor.keyValueBytes());
     }
 
     void add(Revision revision, Revision id, int bytes) throws KvException {

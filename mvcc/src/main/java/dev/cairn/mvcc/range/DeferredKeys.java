@@ -67,7 +67,7 @@ final class DeferredKeys extends DeferredRange {
         keyValues++;
     }
 
-    @Override
+    /** @throws KvException RESPONSE_TOO_LARGE */
     void add(RangeCursor cursor) throws KvException {
         ByteBuffer key = cursor.keyBuffer();
         int keyBytes = key.remaining();

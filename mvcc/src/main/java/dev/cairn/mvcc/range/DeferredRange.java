@@ -3,7 +3,6 @@ package dev.cairn.mvcc.range;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import java.nio.ByteBuffer;
 
@@ -18,13 +17,6 @@ public abstract sealed class DeferredRange implements AutoCloseable permits Defe
     static final byte KEY_VALUE_TAG = RangeResponse.KVS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
     DeferredRange() {}
-
-    /**
-     * Adds the key-value at the cursor. Called while the range is evaluated.
-     *
-     * @throws KvException RESPONSE_TOO_LARGE
-     */
-    abstract void add(RangeCursor cursor) throws KvException;
 
     /** Writes the prefix of a key-value of so many bytes in a {@link RangeResponse}: its tag and its length. */
     public static void putPrefix(ByteBuffer to, int keyValueBytes) {

@@ -213,12 +213,6 @@ public final class RangeCursor implements AutoCloseable {
         return version != null ? version.state().id() : KeyState.idAt(entry);
     }
 
-    /** The current version if it is in the overlay; null if it is in the backend. */
-    @Nullable
-    Version version() {
-        return version;
-    }
-
     public long create() {
         if (version != null) {
             return version.state().create();

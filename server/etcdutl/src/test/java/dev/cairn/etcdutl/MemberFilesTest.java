@@ -115,7 +115,7 @@ class MemberFilesTest {
         storeWithFounder();
         changeStore(store -> {
             cluster(store).add(member(JOINER));
-            cluster(store).remove(JOINER);
+            cluster(store).remove(JOINER, ByteString.EMPTY);
             store.applied(2, FoundingLog.TERM);
         });
         assertAccepted(command, log(JOINER, FOUNDER));

@@ -272,10 +272,6 @@ public final class Cluster {
                 .log();
     }
 
-    public void remove(long id) {
-        remove(id, ByteString.EMPTY);
-    }
-
     /** @param context that of the configuration change, which tells whether it is part of a repair */
     public void remove(long id, ByteString context) {
         Member gone = present(id);

@@ -171,14 +171,14 @@ class ReplacementsTest {
 
     @Test
     void shouldNotBringBackWhatAnOperatorHasRemoved() {
-        fake.cluster.remove(3);
+        fake.cluster.remove(3, ByteString.EMPTY);
         assertThat(ask(3, 3).kind()).isEqualTo(Kind.REMOVED);
         assertThat(ask(3, 0).kind()).isEqualTo(Kind.REMOVED);
         fake.cluster.add(new Member(9, urls(3), false, "m3", List.of()));
         assertThat(ask(3, 3).kind()).as("another machine at its URL").isEqualTo(Kind.REMOVED);
 
         fake = new FakeCluster(3);
-        fake.cluster.remove(ask(3, 3).identity().memberId());
+        fake.cluster.remove(ask(3, 3).identity().memberId(), ByteString.EMPTY);
         assertThat(ask(3, 3).kind()).as("its learner").isEqualTo(Kind.REMOVED);
 
         fake = new FakeCluster(3);
@@ -189,7 +189,7 @@ class ReplacementsTest {
 
     @Test
     void shouldHandOutTheMemberThatAnOperatorHasAdded() {
-        fake.cluster.remove(3);
+        fake.cluster.remove(3, ByteString.EMPTY);
         fake.cluster.add(new Member(9, urls(3), false, "", List.of()));
 
         ReplaceResponse answer = ask(3, 3);

@@ -4,6 +4,7 @@ import static dev.cairn.member.repair.FakeCluster.urls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.StartException;
@@ -374,7 +375,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     void shouldNotGiveTheIdOfASuccessorToAStrayProcess() throws Exception {
         copySample("asking.json");
         writeFiles("new", false);
-        fake.cluster.remove(3);
+        fake.cluster.remove(3, ByteString.EMPTY);
         fake.cluster.add(new Member(9, urls(3), true, "", List.of()));
         ownsUrl = false;
 
@@ -543,7 +544,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
 
     @Test
     void shouldEndWithItsFilesInPlaceAfterARemovalByAnOperator() throws Exception {
-        fake.cluster.remove(3);
+        fake.cluster.remove(3, ByteString.EMPTY);
 
         assertThat(run(process(), 10).isOver()).isTrue();
         assertThat(directory.resolve("log/0.wal")).hasContent("old");
