@@ -27,7 +27,8 @@ class MishapsTest {
         }
         // These have failed: a restored member beside an empty cluster, an older copy that a quorum needs, a late
         // volume beside a leader that differs, a late volume that was restored just before, two damaged voters
-        // that fail to send a learner the store, a member whose ID was removed in another founding, and an idle twin.
+        // that fail to send a learner the store, a member whose ID was removed in another founding, an idle twin,
+        // and a follower that rejects an entry which it has acknowledged.
         LongStream found = LongStream.of(
                 270136349926146L,
                 15847879486834L,
@@ -35,7 +36,8 @@ class MishapsTest {
                 1224709315920518771L,
                 4041184742995076652L,
                 -4432807369341307312L,
-                6588766981577134173L);
+                6588766981577134173L,
+                2825890641972526810L);
         List<MishapRun.Outcome> outcomes = LongStream.concat(LongStream.rangeClosed(1, 8), found)
                 .mapToObj(seed -> MishapRun.compare(seed, PlantedBug.NONE))
                 .toList();

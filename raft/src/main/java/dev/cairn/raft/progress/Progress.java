@@ -207,10 +207,12 @@ public final class Progress {
      * @return false if the rejection is stale: it was overtaken by an acceptance, or it does not answer the last probe
      */
     public boolean maybeDecrementTo(long rejected, long matchHint) {
+        // Unlike etcd, also while probing. A member that has lost an acknowledged entry rejects the same probe every
+        // time. Each heartbeat would start one more endless exchange of that probe and its rejection.
+        if (rejected <= match) {
+            return false;
+        }
         if (state instanceof ReplicationState.Replicate) {
-            if (rejected <= match) {
-                return false;
-            }
             next = match + 1;
             sentCommit = Math.min(sentCommit, next - 1);
             return true;

@@ -75,6 +75,18 @@ class ProgressTest {
     }
 
     @Test
+    void shouldWaitForAHeartbeatAfterARejectionOfTheMatchIndex() {
+        Progress progress = progress();
+        progress.maybeUpdate(4);
+        progress.sentEntries(1, 10);
+
+        assertThat(progress.maybeDecrementTo(4, 3)).isFalse();
+
+        assertThat(progress.isPaused()).isTrue();
+        assertThat(progress.next()).isEqualTo(5);
+    }
+
+    @Test
     void shouldProbeAfterADeliveredSnapshotAndBeforeAFailedOne() {
         Progress arrived = progress();
         arrived.becomeSnapshot(20);
