@@ -3,7 +3,6 @@ package dev.cairn.it.cluster;
 import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.it.process.Command;
@@ -73,21 +72,9 @@ class ExhaustionTest {
 
     @Test
     void shouldRefuseADefragmentationThatDoesNotFitAndRepeatOneThatDoes() throws Exception {
-        List<String> unshare = List.of("unshare", "--map-root-user", "--mount", "sh", "-c");
-        assumeTrue(
-                Command.run(
-                                        List.of(
-                                                "sh",
-                                                "-c",
-                                                String.join(" ", unshare) + " 'mount -t tmpfs tmpfs " + directory
-                                                        + "'"),
-                                        Group.LIMIT)
-                                .exit()
-                        == 0,
-                "Skipped: needs a mount namespace");
+        MountNamespace.assumeAvailable(directory);
         Path disk = Files.createDirectory(directory.resolve("data"));
-        List<String> launcher = new ArrayList<>(unshare);
-        launcher.addAll(List.of("mount -t tmpfs -o size=250m,mode=700 tmpfs " + disk + " && exec \"$@\"", "-"));
+        List<String> launcher = MountNamespace.command("-t tmpfs -o size=250m,mode=700", disk);
         try (ServerProcess server =
                 ServerProcess.prepare(Group.ours(), directory).through(launcher.toArray(String[]::new))) {
             server.start();

@@ -1,7 +1,6 @@
 package dev.cairn.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
@@ -29,8 +28,7 @@ class MountPointsTest {
 
     @BeforeEach
     void requireNamespaces() {
-        assumeTrue(
-                Command.run(mounting(directory, "true"), Group.LIMIT).exit() == 0, "Skipped: needs a mount namespace");
+        MountNamespace.assumeAvailable(directory);
     }
 
     @Test
@@ -97,10 +95,6 @@ class MountPointsTest {
     }
 
     private static List<String> mounting(Path mounted, String... command) {
-        String script = "mount --bind \"$0\" \"$0\" && exec \"$@\"";
-        return Stream.concat(
-                        Stream.of("unshare", "--map-root-user", "--mount", "sh", "-c", script, mounted.toString()),
-                        Stream.of(command))
-                .toList();
+        return MountNamespace.command("--bind", mounted, command);
     }
 }
