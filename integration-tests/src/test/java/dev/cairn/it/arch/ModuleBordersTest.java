@@ -294,6 +294,7 @@ class ModuleBordersTest {
                 .onlyDependOnClassesThat(resideInAnyPackage(
                                 "dev.cairn.v2",
                                 "dev.cairn.json",
+                                "dev.cairn.proto",
                                 "dev.cairn.proto.etcdserverpb",
                                 "dev.cairn.proto.mvccpb",
                                 "com.google.protobuf",
