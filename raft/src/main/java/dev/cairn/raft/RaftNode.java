@@ -78,17 +78,10 @@ public final class RaftNode {
     }
 
     /**
-     * Proposes data for the log. A follower forwards it to its leader. See {@link StepOutcome#PROPOSAL_DROPPED}.
+     * Proposes entries, which are appended in order and without others between them. Either all of them are dropped, or
+     * none; see {@link StepOutcome#PROPOSAL_DROPPED}. A follower forwards them to its leader.
      *
      * <p>An accepted proposal is not necessarily committed: it can be lost in transit or with the leader.
-     */
-    public StepOutcome propose(ByteString data) {
-        return propose(List.of(data));
-    }
-
-    /**
-     * Proposes several entries, which are appended in order and without other entries between them. Either all of them
-     * are dropped, or none.
      */
     public StepOutcome propose(List<ByteString> batch) {
         List<Entry> entries = new ArrayList<>(batch.size());

@@ -18,10 +18,4 @@ public record RaftStatus(
         long applied,
         ConfState configuration,
         SortedMap<Long, PeerProgress> progress,
-        long leadTransferee) {
-    /** Whether a member is a voter, in either half of a joint configuration. */
-    public boolean isVoter(long member) {
-        return configuration.voters().contains(member)
-                || configuration.votersOutgoing().contains(member);
-    }
-}
+        long leadTransferee) {}

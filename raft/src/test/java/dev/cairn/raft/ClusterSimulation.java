@@ -676,7 +676,7 @@ final class ClusterSimulation {
         settle(5 * ELECTION_TICKS);
         leader = leader();
         long before = invariants.committedIndex();
-        if (leader.raft.propose(ByteString.copyFromUtf8("last")) != StepOutcome.ACCEPTED) {
+        if (leader.raft.propose(List.of(ByteString.copyFromUtf8("last"))) != StepOutcome.ACCEPTED) {
             throw new AssertionError("the leader does not take proposals: " + leader.raft.status());
         }
         settle(5 * ELECTION_TICKS);

@@ -181,8 +181,8 @@ final class InteractionScenario {
             case "propose" -> {
                 return describe(first(command)
                         .raft
-                        .propose(ByteString.copyFromUtf8(
-                                command.arguments().get(1).key())));
+                        .propose(List.of(ByteString.copyFromUtf8(
+                                command.arguments().get(1).key()))));
             }
             case "propose-batch" -> {
                 List<ByteString> batch = new ArrayList<>();
@@ -362,7 +362,7 @@ final class InteractionScenario {
         for (Node node : nodes) {
             RaftStatus status = node.raft.status();
             line(status.id() + ": " + status.softState().role().wireName()
-                    + (status.isVoter(status.id()) ? " (Voter)" : " (Non-Voter)") + " Term:"
+                    + (isVoter(status) ? " (Voter)" : " (Non-Voter)") + " Term:"
                     + status.hardState().term() + " Lead:" + status.softState().leader());
         }
     }
@@ -573,5 +573,10 @@ final class InteractionScenario {
             }
         }
         return chosen.size();
+    }
+
+    private static boolean isVoter(RaftStatus status) {
+        return status.configuration().voters().contains(status.id())
+                || status.configuration().votersOutgoing().contains(status.id());
     }
 }

@@ -102,7 +102,7 @@ class RaftNodeTest {
                 assertThat(outcome).as(type.wireName()).isEqualTo(StepOutcome.PEER_NOT_FOUND);
             }
         }
-        assertThat(node.propose(bytes("x"))).isEqualTo(StepOutcome.PROPOSAL_DROPPED);
+        assertThat(node.propose(List.of(bytes("x")))).isEqualTo(StepOutcome.PROPOSAL_DROPPED);
     }
 
     @Test
@@ -137,7 +137,7 @@ class RaftNodeTest {
         RaftNode first = new RaftNode(config(1).build());
         first.campaign();
         drain(first);
-        assertThat(first.propose(bytes("a"))).isEqualTo(StepOutcome.ACCEPTED);
+        assertThat(first.propose(List.of(bytes("a")))).isEqualTo(StepOutcome.ACCEPTED);
         assertThat(drain(first)).hasSize(1);
         HardState before = first.status().hardState();
 

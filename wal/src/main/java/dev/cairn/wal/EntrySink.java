@@ -8,6 +8,14 @@ import dev.cairn.raft.message.Entry;
  * the end. Called by the thread that reads.
  */
 public interface EntrySink {
+    EntrySink DISCARD = new EntrySink() {
+        @Override
+        public void entry(Entry entry) {}
+
+        @Override
+        public void restart() {}
+    };
+
     /** The next entry. It replaces the existing entry at its index and all entries after that one. */
     void entry(Entry entry);
 

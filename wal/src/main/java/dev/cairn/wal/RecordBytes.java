@@ -20,10 +20,6 @@ final class RecordBytes {
         this.end = end;
     }
 
-    static RecordBytes of(byte[] all) {
-        return new RecordBytes(all, 0, all.length);
-    }
-
     void set(byte[] other, int from, int to) {
         array = other;
         at = from;

@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Operations on the files of a log directory. Stateless. {@link #purge} may run concurrently with a writer. */
 public final class WalDirectory {
@@ -77,11 +76,10 @@ public final class WalDirectory {
 
     /** All segments in order. */
     static List<WalSegmentName> segments(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.flatMap(file -> WalSegmentName.parse(file).stream())
-                    .sorted()
-                    .toList();
-        }
+        return Directories.list(directory).stream()
+                .flatMap(file -> WalSegmentName.parse(file).stream())
+                .sorted()
+                .toList();
     }
 
     /**
@@ -113,11 +111,9 @@ public final class WalDirectory {
 
     /** Removes segments that were prepared but never used. The caller must hold the lock of the log. */
     static void removeTemporaries(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : (Iterable<Path>) files::iterator) {
-                if (file.getFileName().toString().endsWith(WalFormat.TEMPORARY_SUFFIX)) {
-                    Files.delete(file);
-                }
+        for (Path file : Directories.list(directory)) {
+            if (file.getFileName().toString().endsWith(WalFormat.TEMPORARY_SUFFIX)) {
+                Files.delete(file);
             }
         }
     }

@@ -44,14 +44,6 @@ public final class WalReader implements AutoCloseable {
     /** Means that there is no entry. No entry has this term. */
     private static final long NO_ENTRY = -1;
 
-    private static final EntrySink NOTHING = new EntrySink() {
-        @Override
-        public void entry(Entry entry) {}
-
-        @Override
-        public void restart() {}
-    };
-
     private final Path directory;
     private final List<WalSegmentName> names;
     private final long fromIndex;
@@ -153,7 +145,7 @@ public final class WalReader implements AutoCloseable {
         List<WalSegmentName> names = WalDirectory.segmentsFrom(directory, first);
         // The entries before the first segment are missing, as if they were in a snapshot.
         WalReader reader = new WalReader(directory, names, Math.max(0, first - 1), ANY_TERM, new ArrayDeque<>());
-        reader.scan(NOTHING);
+        reader.scan(EntrySink.DISCARD);
         return reader.snapshots.stream()
                 .filter(snapshot -> snapshot.index() <= reader.hardState.commit())
                 .toList();
@@ -276,7 +268,7 @@ public final class WalReader implements AutoCloseable {
     }
 
     private void entry(SegmentScan scan, EntrySink log) throws WalException {
-        Entry entry = checked(WalRecordDecoder.entry(scan.data(), log != NOTHING), scan, "entry");
+        Entry entry = checked(WalRecordDecoder.entry(scan.data(), log != EntrySink.DISCARD), scan, "entry");
         entryTermMax = Math.max(entryTermMax, entry.term());
         if (entry.index() <= fromIndex) {
             termAtStart = entry.index() == fromIndex ? entry.term() : NO_ENTRY;

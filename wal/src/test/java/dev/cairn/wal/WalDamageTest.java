@@ -268,8 +268,8 @@ class WalDamageTest {
         // Versions of etcd before 3.7 write the type of a normal entry although it is zero.
         byte[] old = {0x08, 0, 0x10, 2, 0x18, 3, 0x22, 1, 'x'};
 
-        assertThat(WalRecordDecoder.entry(RecordBytes.of(old), true)).isEqualTo(Logs.entry(2, 3, "x"));
-        assertThat(WalRecordDecoder.entry(RecordBytes.of(old), false)).isEqualTo(Logs.entry(2, 3, ""));
+        assertThat(WalRecordDecoder.entry(whole(old), true)).isEqualTo(Logs.entry(2, 3, "x"));
+        assertThat(WalRecordDecoder.entry(whole(old), false)).isEqualTo(Logs.entry(2, 3, ""));
     }
 
     @Test
@@ -281,15 +281,15 @@ class WalDamageTest {
         byte[] twice = {0x10, 2, 0x10, 2, 0x18, 3};
         byte[] cut = {0x10, 2, 0x18, 3, 0x22, 9, 'x'};
 
-        assertThat(WalRecordDecoder.state(RecordBytes.of(entry))).isNull();
-        assertThat(WalRecordDecoder.metadata(RecordBytes.of(entry))).isNull();
-        assertThat(WalRecordDecoder.snapshot(RecordBytes.of(entry))).isNull();
-        assertThat(WalRecordDecoder.metadata(RecordBytes.of(state))).isNull();
-        assertThat(WalRecordDecoder.state(RecordBytes.of(metadata))).isNull();
-        assertThat(WalRecordDecoder.entry(RecordBytes.of(metadata), true)).isNull();
-        assertThat(WalRecordDecoder.entry(RecordBytes.of(unknown), true)).isNull();
-        assertThat(WalRecordDecoder.entry(RecordBytes.of(twice), true)).isNull();
-        assertThat(WalRecordDecoder.entry(RecordBytes.of(cut), true)).isNull();
+        assertThat(WalRecordDecoder.state(whole(entry))).isNull();
+        assertThat(WalRecordDecoder.metadata(whole(entry))).isNull();
+        assertThat(WalRecordDecoder.snapshot(whole(entry))).isNull();
+        assertThat(WalRecordDecoder.metadata(whole(state))).isNull();
+        assertThat(WalRecordDecoder.state(whole(metadata))).isNull();
+        assertThat(WalRecordDecoder.entry(whole(metadata), true)).isNull();
+        assertThat(WalRecordDecoder.entry(whole(unknown), true)).isNull();
+        assertThat(WalRecordDecoder.entry(whole(twice), true)).isNull();
+        assertThat(WalRecordDecoder.entry(whole(cut), true)).isNull();
     }
 
     /** Writes batches of three entries and a hard state, and syncs each of them. Returns the content of the segment. */
@@ -359,5 +359,9 @@ class WalDamageTest {
                             WalException.MetadataConflict.class);
             return -1;
         }
+    }
+
+    private static RecordBytes whole(byte[] bytes) {
+        return new RecordBytes(bytes, 0, bytes.length);
     }
 }

@@ -55,10 +55,6 @@ public final class StoreReplacement implements AutoCloseable {
         return recovered.applied();
     }
 
-    public long currentRevision() {
-        return recovered.current();
-    }
-
     public StoreAtStart recovered() {
         return recovered;
     }

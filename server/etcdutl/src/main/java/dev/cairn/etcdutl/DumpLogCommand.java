@@ -100,7 +100,7 @@ final class DumpLogCommand implements Callable<Integer> {
         places.addAll(WalReader.validSnapshots(wal));
         for (SnapshotMetadata place : places) {
             try (WalReader reader = WalReader.open(wal, place.index(), place.term())) {
-                reader.read(DISCARD);
+                reader.read(EntrySink.DISCARD);
                 return place;
             } catch (WalException.NotFound | WalException.SnapshotNotFound e) {
                 // Older segments were purged. The next position may still be readable.
@@ -111,14 +111,6 @@ final class DumpLogCommand implements Callable<Integer> {
                 "log in " + wal + " cannot be read from index 0 or from any recorded snapshot",
                 CommandException.FAILURE);
     }
-
-    private static final EntrySink DISCARD = new EntrySink() {
-        @Override
-        public void entry(Entry entry) {}
-
-        @Override
-        public void restart() {}
-    };
 
     private static Fields fields(Entry entry) {
         Fields fields = new Fields()

@@ -33,4 +33,8 @@ public interface Names {
                 .findFirst()
                 .orElse(all.get(0));
     }
+
+    static boolean isAddress(String host) {
+        return host.indexOf(':') >= 0 || host.matches("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
+    }
 }

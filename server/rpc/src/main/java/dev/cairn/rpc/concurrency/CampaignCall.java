@@ -33,7 +33,7 @@ final class CampaignCall extends Contender<CampaignResponse> {
         return TxnRequest.newBuilder()
                 .addCompare(TxnOps.created(key, 0))
                 .addSuccess(TxnOps.put(key, value, lease))
-                .addFailure(TxnOps.range(Keys.only(key)))
+                .addFailure(TxnOps.range(key))
                 .build();
     }
 

@@ -31,7 +31,7 @@ final class LockCall extends Contender<LockResponse> {
                 .addCompare(TxnOps.created(key, 0))
                 .addSuccess(TxnOps.put(key, ByteString.EMPTY, lease))
                 .addSuccess(TxnOps.range(holder))
-                .addFailure(TxnOps.range(Keys.only(key)))
+                .addFailure(TxnOps.range(key))
                 .addFailure(TxnOps.range(holder))
                 .build();
     }

@@ -114,12 +114,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public boolean hasLog() throws IOException {
-        if (!Files.isDirectory(wal)) {
-            return false;
-        }
-        try (var files = Files.list(wal)) {
-            return files.anyMatch(file -> file.getFileName().toString().endsWith(".wal"));
-        }
+        return Files.isDirectory(wal)
+                && Directories.list(wal).stream()
+                        .anyMatch(file -> file.toString().endsWith(".wal"));
     }
 
     /** For a command that is about to rename these directories, and must not fail halfway. */

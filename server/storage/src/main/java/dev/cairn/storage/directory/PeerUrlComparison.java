@@ -92,7 +92,7 @@ public final class PeerUrlComparison {
     /** The URL with its IP address, if it has one, in normal form. */
     private static String place(EtcdUrl url) {
         String host = url.host();
-        if (!url.unixSocket() && isAddress(host)) {
+        if (!url.unixSocket() && Names.isAddress(host)) {
             try {
                 // An address literal, so there is no lookup.
                 host = InetAddress.getByName(host).getHostAddress();
@@ -101,10 +101,6 @@ public final class PeerUrlComparison {
             }
         }
         return url.scheme() + " " + host + " " + url.port();
-    }
-
-    private static boolean isAddress(String host) {
-        return host.indexOf(':') >= 0 || host.matches("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
     }
 
     private List<EtcdUrl> resolve(List<EtcdUrl> urls) throws Incomparable, InterruptedException {

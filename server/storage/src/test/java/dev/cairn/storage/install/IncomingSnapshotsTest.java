@@ -96,7 +96,7 @@ class IncomingSnapshotsTest {
         assertThat(Files.readAllBytes(snap.resolve("00000000000000ff.snap.db"))).isEqualTo(database);
         try (StoreReplacement store = incoming.take(place(255, 3))) {
             assertThat(store.applied().index()).isEqualTo(255);
-            assertThat(store.currentRevision()).isEqualTo(11);
+            assertThat(store.recovered().current()).isEqualTo(11);
         }
         incoming.installed(255);
         assertThat(left()).filteredOn(name -> name.startsWith("snap")).isEmpty();

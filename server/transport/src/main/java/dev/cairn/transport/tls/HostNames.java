@@ -1,6 +1,7 @@
 package dev.cairn.transport.tls;
 
 import dev.cairn.crypto.SubjectName;
+import dev.cairn.dns.Names;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -32,7 +33,7 @@ final class HostNames {
 
     static boolean match(X509Certificate certificate, String host) {
         String bare = host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
-        boolean address = isAddress(bare);
+        boolean address = Names.isAddress(bare);
         Collection<List<?>> names;
         try {
             names = certificate.getSubjectAlternativeNames();
@@ -54,10 +55,6 @@ final class HostNames {
             }
         }
         return false;
-    }
-
-    static boolean isAddress(String text) {
-        return text.indexOf(':') >= 0 || text.matches("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
     }
 
     /** Both arguments are literal addresses, so there is no name lookup. */

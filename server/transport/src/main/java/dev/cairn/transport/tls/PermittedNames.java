@@ -1,5 +1,6 @@
 package dev.cairn.transport.tls;
 
+import dev.cairn.dns.Names;
 import io.grpc.netty.shaded.io.netty.util.NetUtil;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -98,7 +99,7 @@ final class PermittedNames {
         if (name.getTagNo() != GeneralName.dNSName) {
             boolean mailbox = name.getTagNo() == GeneralName.rfc822Name;
             Matcher parts = (mailbox ? MAILBOX : URI).matcher(host);
-            if (!parts.matches() || (!mailbox && HostNames.isAddress(parts.group("host")))) {
+            if (!parts.matches() || (!mailbox && Names.isAddress(parts.group("host")))) {
                 throw refusal(name, "cannot be matched against constraints");
             }
             host = parts.group("host");
