@@ -83,6 +83,12 @@ public final class PointInTime {
             notes.add("Users, roles and quotas are those of revision " + settings.revision()
                     + ", because none were recorded for revision " + revision + ".");
         }
+        Instant next = search.later.get(revision + 1);
+        if (next != null) {
+            notes.add("Revision " + (revision + 1) + " is the first that is not restored. It was archived at " + next
+                    + "; the previous record is from " + time + ". If the archive was behind, it may have been"
+                    + " written before --to-time; then use --to-revision.");
+        }
     }
 
     /** When the store is last known to have had this state, by the leader's clock. */
@@ -243,6 +249,9 @@ public final class PointInTime {
         /** Hashes of the rows that a later segment may repeat. */
         private final NavigableMap<Revision, Integer> repeatable = new TreeMap<>();
 
+        /** When the revisions of each segment's first group after a target time were archived. */
+        private final NavigableMap<Long, Instant> later = new TreeMap<>();
+
         private long reached;
         private long bytes;
         private @Nullable Instant seenUntil;
@@ -331,6 +340,8 @@ public final class PointInTime {
                         // Because the segment continues the revisions reached so far, this group shows that none before
                         // its time is missing.
                         seenUntil = time;
+                        group.rows()
+                                .forEach(row -> later.putIfAbsent(row.revision().main(), time));
                         break;
                     }
                     long upTo = target instanceof Target.AtRevision at

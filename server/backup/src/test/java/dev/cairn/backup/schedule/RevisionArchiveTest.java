@@ -371,6 +371,28 @@ class RevisionArchiveTest {
     }
 
     @Test
+    void shouldWarnOfRevisionsThatWereArchivedAfterTheTime() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        FullBackup.Result full = fixture.full(archive.line());
+        fixture.write(20);
+        fixture.pass(Duration.ofMinutes(1));
+        Instant behind = fixture.now();
+        fixture.pass(Duration.ofMinutes(1));
+        archive.work();
+        Instant caughtUp = fixture.now();
+        fixture.pass(Duration.ofMinutes(1));
+        archive.work();
+
+        assertThat(fixture.find(new Target.AtTime(behind)).notes())
+                .singleElement()
+                .asString()
+                .contains("Revision " + (full.revision() + 1), "archived at " + caughtUp, "--to-revision");
+        assertThat(fixture.find(new Target.AtTime(caughtUp.plusSeconds(1))).notes())
+                .isEmpty();
+    }
+
+    @Test
     void shouldRestoreTheUsersOfEachRevisionAndTime() throws IOException {
         fixture.set(Table.AUTH_USERS, "revoked", "hash");
         fixture.set(Table.CLUSTER, "cairn/quota/old", "1");
