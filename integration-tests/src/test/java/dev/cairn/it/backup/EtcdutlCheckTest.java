@@ -218,7 +218,9 @@ class EtcdutlCheckTest {
     @Test
     void shouldCheckEtcdDatabases() throws Exception {
         Path database = realStopped.resolve("member/snap/db");
-        assertThat(ours("check", database.toString()).success()).endsWith("sound\n");
+        assertThat(ours("check", database.toString()).success())
+                .contains("no checksum")
+                .endsWith("sound\n");
         byte[] whole = Files.readAllBytes(database);
         Path cut = Files.write(directory.resolve("cut.db"), Arrays.copyOf(whole, 9001));
         Command.Result result = ours("check", cut.toString());

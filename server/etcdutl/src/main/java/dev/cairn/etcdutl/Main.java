@@ -64,6 +64,8 @@ public final class Main {
             defaultValue = "10s")
     private String timeout = "";
 
+    private boolean outputUsed;
+
     private Main() {}
 
     /** The options that all commands share. */
@@ -76,6 +78,7 @@ public final class Main {
     }
 
     Output output() throws CommandException {
+        outputUsed = true;
         return Output.of(output);
     }
 
@@ -94,7 +97,8 @@ public final class Main {
 
     /** Runs a command, and returns its exit status. */
     public static int run(String... arguments) {
-        CommandLine line = new CommandLine(new Main());
+        Main main = new Main();
+        CommandLine line = new CommandLine(main);
         // The last occurrence of an option wins, as in etcd's tool.
         line.setOverwrittenOptionsAllowed(true);
         // UTF-8 in every locale: the frames of tables are not ASCII.
@@ -114,7 +118,11 @@ public final class Main {
             line.usage(line.getOut());
             return 0;
         }
-        return line.execute(arguments);
+        int status = line.execute(arguments);
+        if (status == 0 && !main.outputUsed && !main.output.equals("simple")) {
+            line.getErr().println("--write-out has no effect on this command");
+        }
+        return status;
     }
 
     /** The text for an error line: the message of an expected failure, or the exception's class and message. */

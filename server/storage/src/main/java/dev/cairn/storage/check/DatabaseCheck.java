@@ -31,6 +31,8 @@ public final class DatabaseCheck {
             if (DatabaseFile.hasHash(path)) {
                 DatabaseFile.checkHash(path, findings);
                 findings.fact(path + ": valid snapshot checksum");
+            } else {
+                findings.fact(path + ": no checksum, so changed values are not detected");
             }
         } catch (IOException e) {
             findings.problem(path + ": " + e.getMessage());
