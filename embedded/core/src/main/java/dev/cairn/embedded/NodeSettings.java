@@ -95,7 +95,9 @@ final class NodeSettings {
             long bump = date.isPresent() || cluster.members().size() == 1
                     ? RevisionBump.byDate(content, date.orElseGet(Instant::now))
                     : RevisionBump.MARGIN;
-            RestoredDirectory.at(config.dataDir(), walDirectory).write(content, cluster, bump, WorkProgress.UNSEEN);
+            // A date raises different snapshots to one revision, by different amounts.
+            RestoredCluster bound = date.isPresent() ? cluster.boundTo(List.of(bump)) : cluster;
+            RestoredDirectory.at(config.dataDir(), walDirectory).write(content, bound, bump, WorkProgress.UNSEEN);
         } catch (IOException | ConfigException | StartException e) {
             throw new EmbeddedEtcdException("cannot restore " + snapshot + ": " + FileFailures.text(e), e);
         }

@@ -12,6 +12,8 @@ import dev.cairn.client.Query;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.files.Directories;
 import dev.cairn.testing.tls.Authority;
+import dev.cairn.wal.EntrySink;
+import dev.cairn.wal.WalReader;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
@@ -350,6 +352,25 @@ class NodeTest {
                 lastToken = lock.fencingToken();
             }
         }
+    }
+
+    @Test
+    void shouldKeepMembersOfDifferentSnapshotsApart() throws Exception {
+        Instant date = Instant.now();
+        Stream.of("a", "b").forEach(this::peer);
+        List<Long> clusterIds = new ArrayList<>();
+        try (EtcdNode old = node("old").start()) {
+            for (String name : peers.keySet()) {
+                Path file = directory.resolve(name + ".db");
+                old.client().put("/key", name);
+                old.snapshot(file);
+                node(name).cluster(peers).restore(file, date);
+                try (WalReader log = WalReader.open(directory.resolve(name + "/member/wal"), 0, 0)) {
+                    clusterIds.add(log.read(EntrySink.DISCARD).metadata().clusterId());
+                }
+            }
+        }
+        assertThat(clusterIds).hasSize(2).doesNotHaveDuplicates();
     }
 
     @Test

@@ -10,6 +10,8 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.wal.EntrySink;
+import dev.cairn.wal.WalReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -161,5 +163,32 @@ class BackupCommandTest {
         assertThat(member.exit()).as("%s", member).isZero();
         assertThat(member.err())
                 .contains("begins at revision 4000, but clients may have seen", "has newer backups of another cluster");
+
+        assertThat(restoredClusterId(original, "a", 3))
+                .isEqualTo(restoredClusterId(original, "b", 3))
+                .isNotEqualTo(restoredClusterId(original, "b", 2));
+    }
+
+    private long restoredClusterId(String backups, String name, int revision) throws IOException {
+        Path data = directory.resolve(name + revision);
+        Etcdutl.ours(
+                        "snapshot",
+                        "restore",
+                        backups,
+                        "--to-revision=" + revision,
+                        "--first-revision=4000",
+                        "--data-dir=" + data,
+                        "--name=" + name,
+                        "--initial-advertise-peer-urls=http://localhost:" + (name.equals("a") ? 2380 : 2381),
+                        "--initial-cluster=a=http://localhost:2380,b=http://localhost:2381")
+                .success();
+        try (WalReader log = WalReader.open(data.resolve("member/wal"), 0, 0)) {
+            return log.read(EntrySink.DISCARD).metadata().clusterId();
+        }
+    }
+
+    @Test
+    void shouldSayThatAnOutputFormatHasNoEffect() {
+        assertThat(Etcdutl.ours("backup", "revision", "-w", "json").err()).contains("--write-out has no effect");
     }
 }

@@ -189,7 +189,15 @@ class RunbookTest {
                         Long.valueOf(run("restore", 0, machine).success().replaceAll("\\D", ""))));
         machines.forEach(
                 machine -> machine.export("SEEN", Collections.max(shown).toString()));
+        // One machine gets a damaged copy first, and another has a new disk.
+        shell(a, "head -c -32 $BACKUP >damaged.db; head -c 32 /dev/zero >>damaged.db");
+        a.export("BACKUP", "damaged.db");
+        assertThat(run("restore", 1, a).exit()).isNotZero();
+        assertThat(a.directory.resolve("data/member")).isDirectory();
+        a.export("BACKUP", directory.resolve("backup.db").toString());
+        shell(b, "rm -r data/member");
         Parallel.forEach(machines, machine -> run("restore", 1, machine).success());
+        assertThat(b.directory.resolve("data/member/snap/db")).exists();
         machines.forEach(machine -> run("restore", 2, machine).success());
         eventually(() -> run("restore", 3, a).success());
         assertThat(revision()).isGreaterThan(before);

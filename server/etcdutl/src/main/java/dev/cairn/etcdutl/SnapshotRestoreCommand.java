@@ -216,6 +216,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 point.line(),
                 skipHashCheck,
                 start,
+                !isBumpGiven(),
                 (origin, first) -> BackupDirectory.isFounding(origin) && origin.startsWith(id)
                         ? new Link(Link.Kind.RESTORED, origin, now, first)
                         : null,

@@ -6,6 +6,7 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.V2StoreFormat;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.HardState;
@@ -148,6 +149,11 @@ public final class RestoredDirectory {
             return asked;
         }
 
+        /** The IDs for the new log, which may depend on the content. Called after {@link #close}. */
+        default MemberIdentity identity(RestoredCluster asked) {
+            return asked.identity();
+        }
+
         /** Adds files to the directory of the new log. Called after {@link #close}. */
         default void addTo(Path log) throws IOException {}
 
@@ -225,8 +231,8 @@ public final class RestoredDirectory {
         Path log = elsewhere.map(RestoredDirectory::unfinished).orElse(unfinished.resolve(logInside));
         Directories.deleteTree(log);
         Directories.createPrivate(log);
-        WalMetadata metadata = new WalMetadata(
-                cluster.identity().memberId(), cluster.identity().clusterId());
+        MemberIdentity identity = content.identity(cluster);
+        WalMetadata metadata = new WalMetadata(identity.memberId(), identity.clusterId());
         // Every member has voted for the first one, as in a directory made by etcd's tool.
         HardState state = new HardState(term, members.get(0).id(), index);
         try (WalWriter wal = WalWriter.create(
