@@ -5,7 +5,9 @@ import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,11 +44,14 @@ public final class PeerTransport implements AutoCloseable {
     private final AtomicInteger snapshots = new AtomicInteger();
     private final AtomicInteger receiving = new AtomicInteger();
 
-    /** Guards changes of the lists. The lists themselves are immutable, so readers need no lock. */
+    /** Guards changes of the peers and remotes. Readers need no lock. */
     private final Object lock = new Object();
 
     private volatile List<Peer> peers = List.of();
-    private volatile List<Remote> remotes = List.of();
+
+    /** Members that the local log does not contain yet, by ID. One of them may be the leader. */
+    private final Map<Long, Pipeline> remotes = new ConcurrentHashMap<>();
+
     private boolean closed;
 
     public PeerTransport(PeerConfig config, PeerNetwork network, RaftHost host, PeerListener listener) {
@@ -71,7 +76,7 @@ public final class PeerTransport implements AutoCloseable {
     public void addPeer(long id, List<String> urls) {
         List<PeerUrl> parsed = PeerUrl.parseAll(urls);
         Peer peer;
-        Remote before;
+        Pipeline before;
         synchronized (lock) {
             if (closed || id == config.localId() || peer(id) != null) {
                 return;
@@ -81,7 +86,7 @@ public final class PeerTransport implements AutoCloseable {
             List<Peer> more = new ArrayList<>(peers);
             more.add(peer);
             peers = List.copyOf(more);
-            before = takeRemote(id);
+            before = remotes.remove(id);
         }
         if (before != null) {
             before.stop();
@@ -95,7 +100,7 @@ public final class PeerTransport implements AutoCloseable {
      * too many such members.
      */
     public void addRemote(long id, List<String> urls) {
-        if (id == Message.NONE || id == config.localId() || peer(id) != null || remote(id) != null) {
+        if (id == Message.NONE || id == config.localId() || peer(id) != null || remotes.containsKey(id)) {
             return;
         }
         List<PeerUrl> parsed;
@@ -110,13 +115,11 @@ public final class PeerTransport implements AutoCloseable {
             return;
         }
         synchronized (lock) {
-            if (closed || peer(id) != null || remote(id) != null || remotes.size() == REMOTES_MAX) {
+            if (closed || peer(id) != null || remotes.containsKey(id) || remotes.size() == REMOTES_MAX) {
                 return;
             }
-            List<Remote> more = new ArrayList<>(remotes);
             // A remote is not counted among the active peers.
-            more.add(new Remote(link(id, parsed, PeerListener.SILENT)));
-            remotes = List.copyOf(more);
+            remotes.put(id, new Pipeline(link(id, parsed, PeerListener.SILENT)));
         }
         log("added new remote peer", id, urls);
     }
@@ -137,7 +140,7 @@ public final class PeerTransport implements AutoCloseable {
     /** Removes a peer and closes all connections to it. */
     public void removePeer(long id) {
         Peer removed;
-        Remote remote;
+        Pipeline remote;
         synchronized (lock) {
             removed = peer(id);
             if (removed != null) {
@@ -145,7 +148,7 @@ public final class PeerTransport implements AutoCloseable {
                 fewer.remove(removed);
                 peers = List.copyOf(fewer);
             }
-            remote = takeRemote(id);
+            remote = remotes.remove(id);
         }
         if (remote != null) {
             remote.stop();
@@ -168,19 +171,16 @@ public final class PeerTransport implements AutoCloseable {
                 peer.offer(message);
                 continue;
             }
-            Remote remote = remote(message.to());
-            if (remote != null) {
-                remote.offer(message);
+            Pipeline remote = remotes.get(message.to());
+            if (remote != null && !remote.offer(message)) {
+                listener.sendFailed(message.to());
             }
         }
         List<Peer> currentPeers = peers;
         for (int i = 0; i < currentPeers.size(); i++) {
             currentPeers.get(i).flush();
         }
-        List<Remote> currentRemotes = remotes;
-        for (int i = 0; i < currentRemotes.size(); i++) {
-            currentRemotes.get(i).flush();
-        }
+        remotes.values().forEach(Pipeline::flush);
     }
 
     /**
@@ -229,16 +229,16 @@ public final class PeerTransport implements AutoCloseable {
     @Override
     public void close() {
         List<Peer> lastPeers;
-        List<Remote> lastRemotes;
+        List<Pipeline> lastRemotes;
         synchronized (lock) {
             closed = true;
             lastPeers = peers;
-            lastRemotes = remotes;
+            lastRemotes = List.copyOf(remotes.values());
             peers = List.of();
-            remotes = List.of();
+            remotes.clear();
         }
         lastPeers.forEach(Peer::stop);
-        lastRemotes.forEach(Remote::stop);
+        lastRemotes.forEach(Pipeline::stop);
     }
 
     @Nullable
@@ -250,27 +250,6 @@ public final class PeerTransport implements AutoCloseable {
             }
         }
         return null;
-    }
-
-    private @Nullable Remote remote(long id) {
-        List<Remote> current = remotes;
-        for (int i = 0; i < current.size(); i++) {
-            if (current.get(i).id() == id) {
-                return current.get(i);
-            }
-        }
-        return null;
-    }
-
-    /** Called with the lock held. */
-    private @Nullable Remote takeRemote(long id) {
-        Remote remote = remote(id);
-        if (remote != null) {
-            List<Remote> fewer = new ArrayList<>(remotes);
-            fewer.remove(remote);
-            remotes = List.copyOf(fewer);
-        }
-        return remote;
     }
 
     private Peer.Link link(long id, List<PeerUrl> urls, PeerListener statusListener) {
