@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** The backup directory of a server with scheduled backups. */
 public final class Backups {
@@ -49,8 +48,7 @@ public final class Backups {
 
     public PointInTime find(Target target) throws IOException {
         BackupSource source = BackupSource.of(directory, null);
-        return source.find(target, OptionalLong.empty(), false, directory, WorkProgress.UNSEEN)
-                .way();
+        return source.find(target, false, directory, WorkProgress.UNSEEN).way();
     }
 
     private Optional<Full> full(long revision) throws IOException {

@@ -3,7 +3,6 @@ package dev.cairn.mvcc.format;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendContractTest;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,8 +14,6 @@ class ChecksummedBackendTest extends BackendContractTest {
     @Override
     protected Backend open() {
         return new ChecksummedBackend(
-                LmdbBackend.open(directory, MapSize.exactly(1L << 30), TABLES),
-                TABLES,
-                new StoreFailure(failure -> {}));
+                LmdbBackend.open(directory, 1L << 30, TABLES), TABLES, new StoreFailure(failure -> {}));
     }
 }

@@ -9,7 +9,6 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.KeyTable;
 import dev.cairn.mvcc.range.RangeResult;
@@ -92,7 +91,7 @@ public class KeyCountsTest {
     @ParameterizedTest
     @ValueSource(longs = {101, 102})
     void shouldCountLikeAScanOnLmdb(long seed) throws Exception {
-        run(tables -> LmdbBackend.open(directory, MapSize.exactly(1L << 30), tables), seed, 400);
+        run(tables -> LmdbBackend.open(directory, 1L << 30, tables), seed, 400);
     }
 
     private static void run(Backend.Factory factory, long seed, int steps) throws Exception {
@@ -348,8 +347,8 @@ public class KeyCountsTest {
         int threads = 3;
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         AtomicBoolean over = new AtomicBoolean();
-        try (MvccStore store = StoreInternals.open(
-                StoreOptions.of(tables -> LmdbBackend.open(directory, MapSize.exactly(1L << 30), tables)), sizes)) {
+        try (MvccStore store =
+                StoreInternals.open(StoreOptions.of(tables -> LmdbBackend.open(directory, 1L << 30, tables)), sizes)) {
             List<Future<Long>> results = new ArrayList<>();
             for (int i = 0; i < threads - 1; i++) {
                 results.add(pool.submit(() -> {

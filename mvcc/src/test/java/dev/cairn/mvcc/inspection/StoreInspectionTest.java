@@ -17,7 +17,6 @@ import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import dev.cairn.mvcc.format.ChecksummedBackend;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionRecord;
@@ -110,7 +109,7 @@ class StoreInspectionTest {
     }
 
     private void change(boolean withChecksum, Change change) {
-        Backend stored = LmdbBackend.open(directory, MapSize.exactly(1L << 30), Layout.TABLES);
+        Backend stored = LmdbBackend.open(directory, 1L << 30, Layout.TABLES);
         try (Backend backend = withChecksum
                         ? new ChecksummedBackend(stored, Layout.TABLES, new StoreFailure(cause -> {}))
                         : stored;

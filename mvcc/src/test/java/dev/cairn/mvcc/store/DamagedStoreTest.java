@@ -19,7 +19,6 @@ import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import dev.cairn.mvcc.format.ChecksummedBackend;
 import dev.cairn.mvcc.format.FormatOne;
 import dev.cairn.mvcc.format.KeyState;
@@ -260,8 +259,7 @@ class DamagedStoreTest {
     @ValueSource(longs = {1, 2})
     void shouldDetectKeysThatWereChangedInTheFile(long seed) throws Exception {
         Random random = new Random(seed);
-        Backend.Factory sound =
-                tables -> LmdbBackend.open(directory.resolve("sound"), MapSize.exactly(1 << 24), tables);
+        Backend.Factory sound = tables -> LmdbBackend.open(directory.resolve("sound"), 1 << 24, tables);
         Map<String, Object> expected;
         long current;
         try (MvccStore store = MvccStore.open(StoreOptions.of(sound))) {
@@ -279,14 +277,8 @@ class DamagedStoreTest {
             Path trial = Files.createDirectories(directory.resolve("trial"));
             Files.write(trial.resolve("data.mdb"), file);
             String damage = "seed " + seed + ", byte " + at + " from " + before + " to " + file[at];
-            refused += compare(
-                                    tables -> LmdbBackend.open(trial, MapSize.exactly(1 << 24), tables),
-                                    expected,
-                                    current,
-                                    damage)
-                            > 0
-                    ? 1
-                    : 0;
+            refused +=
+                    compare(tables -> LmdbBackend.open(trial, 1 << 24, tables), expected, current, damage) > 0 ? 1 : 0;
             file[at] = before;
         }
         // The other positions are in old pages that are not read.
@@ -307,7 +299,7 @@ class DamagedStoreTest {
     @Test
     @EnabledForJreRange(min = JRE.JAVA_25)
     void shouldRefuseARecordThatExtendsBeyondTheFile() throws Exception {
-        StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, MapSize.exactly(1 << 24), tables));
+        StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, 1 << 24, tables));
         try (MvccStore store = MvccStore.open(options)) {
             store.put(PutRequest.newBuilder().setKey(key(1)).build());
             store.applied(1, 1);

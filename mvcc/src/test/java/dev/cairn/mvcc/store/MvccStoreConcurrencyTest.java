@@ -8,7 +8,6 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.range.RangeReader;
 import dev.cairn.mvcc.range.RangeResult;
@@ -50,7 +49,7 @@ class MvccStoreConcurrencyTest {
 
     @Test
     void shouldPublishRevisionsAtomically() throws Exception {
-        StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, MapSize.exactly(1L << 30), tables))
+        StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, 1L << 30, tables))
                 .withFlush(1_000_000, 500, 2_000_000)
                 .withCompaction(200, 100_000)
                 .withIndexBytesMax(50_000);

@@ -9,7 +9,6 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.mvcc.testing.Documents;
 import dev.cairn.mvcc.testing.StoreCheck;
@@ -130,7 +129,7 @@ class MvccStoreCrashTest {
     }
 
     private static MvccStore open(Path path) {
-        return MvccStore.open(StoreOptions.of(tables -> LmdbBackend.open(path, MapSize.exactly(4L << 30), tables))
+        return MvccStore.open(StoreOptions.of(tables -> LmdbBackend.open(path, 4L << 30, tables))
                 .withFlush(TimeUnit.MILLISECONDS.toNanos(2), 200, 1 << 20)
                 .withCompaction(50, 0)
                 .withIndexBytesMax(INDEX_BYTES_MAX));

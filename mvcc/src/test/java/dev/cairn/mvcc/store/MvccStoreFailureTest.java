@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.StoreFailedException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import dev.cairn.mvcc.testing.StoreCheck;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -36,7 +35,7 @@ class MvccStoreFailureTest {
     @Test
     void shouldRefuseWritesAfterAFailedFlush() throws Exception {
         List<Throwable> failures = new ArrayList<>();
-        StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, MapSize.exactly(1 << 20), tables))
+        StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, 1 << 20, tables))
                 .onFailure(failures::add);
         try (MvccStore store = MvccStore.open(options)) {
             store.put(put(10));
@@ -65,7 +64,7 @@ class MvccStoreFailureTest {
 
     @Test
     void shouldRefuseAFlushInsideAnEntry() throws Exception {
-        StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, MapSize.exactly(1 << 24), tables));
+        StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, 1 << 24, tables));
         try (MvccStore store = MvccStore.open(options)) {
             store.put(put(10));
             assertThatThrownBy(() -> store.flusher().flush()).isInstanceOf(IllegalStateException.class);

@@ -16,7 +16,6 @@ import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import dev.cairn.mvcc.compaction.KvHashes;
 import dev.cairn.mvcc.format.FormatOne;
 import dev.cairn.mvcc.index.KeyCounts;
@@ -78,7 +77,7 @@ class MvccStoreModelTest {
     @ParameterizedTest
     @ValueSource(longs = {101, 102})
     void shouldEqualModelOnLmdb(long seed) throws Exception {
-        run(tables -> LmdbBackend.open(directory, MapSize.exactly(1L << 30), tables), seed, 600);
+        run(tables -> LmdbBackend.open(directory, 1L << 30, tables), seed, 600);
     }
 
     @ParameterizedTest
@@ -97,10 +96,7 @@ class MvccStoreModelTest {
 
     @Test
     void shouldContinueWithAStoreOfFormatOneOnLmdb() throws Exception {
-        run(
-                new Run(tables -> LmdbBackend.open(directory, MapSize.exactly(1L << 30), tables), 305, HOT_KEYS, true),
-                305,
-                500);
+        run(new Run(tables -> LmdbBackend.open(directory, 1L << 30, tables), 305, HOT_KEYS, true), 305, 500);
     }
 
     private static void run(Backend.Factory factory, long seed, int steps) throws Exception {

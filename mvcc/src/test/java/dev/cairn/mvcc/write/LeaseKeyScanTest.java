@@ -15,7 +15,6 @@ import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
-import dev.cairn.mvcc.backend.lmdb.MapSize;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.store.MvccStore;
@@ -68,7 +67,7 @@ class LeaseKeyScanTest {
     @ParameterizedTest
     @ValueSource(longs = {101, 102})
     void shouldAttachLikeAFullScanOnLmdb(long seed) throws Exception {
-        run(tables -> LmdbBackend.open(directory, MapSize.exactly(1L << 30), tables), seed, 1200);
+        run(tables -> LmdbBackend.open(directory, 1L << 30, tables), seed, 1200);
     }
 
     private static void run(Backend.Factory factory, long seed, int steps) throws Exception {

@@ -134,6 +134,11 @@ public final class LmdbBackend implements Backend {
         return LmdbFailure.isDamage(failure);
     }
 
+    /** As {@link #open(Path, MapSize, List)}, with a fixed maximum size of the data. */
+    public static LmdbBackend open(Path directory, long mapBytes, List<TableRef> tables) {
+        return open(directory, MapSize.exactly(mapBytes), tables);
+    }
+
     /**
      * Opens or creates the environment in the directory. The directory entries of its files are durable when this
      * returns.

@@ -28,7 +28,7 @@ class LmdbBackendTest extends BackendContractTest {
 
     @Override
     protected Backend open() {
-        return LmdbBackend.open(directory.resolve("env"), MapSize.exactly(1L << 30), TABLES);
+        return LmdbBackend.open(directory.resolve("env"), 1L << 30, TABLES);
     }
 
     @Test
@@ -36,15 +36,14 @@ class LmdbBackendTest extends BackendContractTest {
         Path copy = directory.resolve("other").resolve("defragment.tmp");
         Files.createDirectories(copy);
         Files.write(copy.resolve("data.mdb"), new byte[10]);
-        LmdbBackend.open(directory.resolve("other"), MapSize.exactly(1L << 30), TABLES)
-                .close();
+        LmdbBackend.open(directory.resolve("other"), 1L << 30, TABLES).close();
         assertThat(copy).doesNotExist();
     }
 
     @Test
     void shouldCopyByStepsWithoutFreePages() throws Exception {
         List<Long> steps = new ArrayList<>();
-        try (Backend backend = LmdbBackend.open(directory.resolve("steps"), MapSize.exactly(1L << 30), TABLES)) {
+        try (Backend backend = LmdbBackend.open(directory.resolve("steps"), 1L << 30, TABLES)) {
             fill(backend);
             assertThat(backend.stats().pagesFree()).isGreaterThan(100);
             long before = backend.sizeInUse();
@@ -68,11 +67,11 @@ class LmdbBackendTest extends BackendContractTest {
     @Test
     void shouldFreeItsDiskSpaceAfterReplacement() throws Exception {
         Path place = directory.resolve("place");
-        Backend before = LmdbBackend.open(place, MapSize.exactly(1L << 30), TABLES);
+        Backend before = LmdbBackend.open(place, 1L << 30, TABLES);
         fill(before);
         long bytes = before.sizeOnDisk();
         try (FileChannel replacedFile = FileChannel.open(place.resolve("data.mdb"));
-                Backend after = LmdbBackend.open(directory.resolve("after"), MapSize.exactly(1L << 30), TABLES)) {
+                Backend after = LmdbBackend.open(directory.resolve("after"), 1L << 30, TABLES)) {
             after.replaceStoreOf(before);
             assertThat(replacedFile.size()).isEqualTo(bytes);
             before.close();
@@ -110,8 +109,8 @@ class LmdbBackendTest extends BackendContractTest {
     void shouldRefuseToCopyUnknownTables() {
         Path newer = directory.resolve("newer");
         List<TableRef> more = List.of(FIRST, SECOND, new TableRef(2, "third"));
-        LmdbBackend.open(newer, MapSize.exactly(1L << 30), more).close();
-        try (Backend backend = LmdbBackend.open(newer, MapSize.exactly(1L << 30), TABLES)) {
+        LmdbBackend.open(newer, 1L << 30, more).close();
+        try (Backend backend = LmdbBackend.open(newer, 1L << 30, TABLES)) {
             assertThatThrownBy(() -> backend.defragment(nanos -> {}))
                     .isInstanceOf(BackendException.class)
                     .hasMessageContaining("the table third was created by a newer version");
@@ -121,7 +120,7 @@ class LmdbBackendTest extends BackendContractTest {
 
     @Test
     void shouldReportAFullMapAndKeepWhatWasCommitted() {
-        try (Backend small = LmdbBackend.open(directory.resolve("small"), MapSize.exactly(1 << 20), TABLES)) {
+        try (Backend small = LmdbBackend.open(directory.resolve("small"), 1 << 20, TABLES)) {
             try (WriteTxn txn = small.write()) {
                 txn.put(FIRST, new byte[] {1}, new byte[1000]);
                 txn.commit();
@@ -165,7 +164,7 @@ class LmdbBackendTest extends BackendContractTest {
     @Test
     void shouldLeaveSpaceForAStartOnAFullDisk() throws Exception {
         Path place = directory.resolve("spare");
-        try (Backend backend = LmdbBackend.open(place, MapSize.exactly(1L << 30), TABLES);
+        try (Backend backend = LmdbBackend.open(place, 1L << 30, TABLES);
                 WriteTxn txn = backend.write()) {
             txn.put(FIRST, new byte[] {1}, new byte[1000]);
             txn.commit();
@@ -175,7 +174,7 @@ class LmdbBackendTest extends BackendContractTest {
         // LMDB only sets the length of this file. If a page had no disk space, the first reader that uses it would
         // crash the process.
         assertThat(onDisk(place.resolve("lock.mdb"))).isGreaterThanOrEqualTo(Files.size(place.resolve("lock.mdb")));
-        LmdbBackend.open(place, MapSize.exactly(1L << 30), TABLES).close();
+        LmdbBackend.open(place, 1L << 30, TABLES).close();
         assertThat(onDisk(place.resolve("data.mdb"))).isGreaterThanOrEqualTo(SpareSpace.BYTES);
     }
 
@@ -189,12 +188,12 @@ class LmdbBackendTest extends BackendContractTest {
     @Test
     void shouldOpenAFileThatIsLargerThanItsMap() {
         Path grown = directory.resolve("grown");
-        try (Backend backend = LmdbBackend.open(grown, MapSize.exactly(8 << 20), TABLES);
+        try (Backend backend = LmdbBackend.open(grown, 8 << 20, TABLES);
                 WriteTxn txn = backend.write()) {
             txn.put(FIRST, new byte[] {1}, new byte[4 << 20]);
             txn.commit();
         }
-        try (Backend backend = LmdbBackend.open(grown, MapSize.exactly(1 << 20), TABLES)) {
+        try (Backend backend = LmdbBackend.open(grown, 1 << 20, TABLES)) {
             assertThat(backend.stats().mapBytes()).isGreaterThan(4 << 20);
         }
     }
@@ -206,7 +205,6 @@ class LmdbBackendTest extends BackendContractTest {
         Files.write(
                 damaged.resolve("data.mdb"),
                 "this is not a database".repeat(1000).getBytes(StandardCharsets.US_ASCII));
-        assertThatThrownBy(() -> LmdbBackend.open(damaged, MapSize.exactly(1L << 30), TABLES))
-                .isInstanceOf(BackendException.class);
+        assertThatThrownBy(() -> LmdbBackend.open(damaged, 1L << 30, TABLES)).isInstanceOf(BackendException.class);
     }
 }

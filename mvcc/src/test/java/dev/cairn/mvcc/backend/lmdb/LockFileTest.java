@@ -37,7 +37,7 @@ class LockFileTest {
     Path directory;
 
     private static Backend open(Path place) {
-        return LmdbBackend.open(place, MapSize.exactly(1L << 30), List.of(TABLE));
+        return LmdbBackend.open(place, 1L << 30, List.of(TABLE));
     }
 
     private static byte[] value(int round) {

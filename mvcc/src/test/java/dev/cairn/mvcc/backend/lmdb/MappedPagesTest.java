@@ -35,7 +35,7 @@ class MappedPagesTest {
 
     @Test
     void shouldUnmapPagesAfterLongScans() throws IOException {
-        try (LmdbBackend backend = LmdbBackend.open(directory, MapSize.exactly(1L << 30), List.of(TABLE))) {
+        try (LmdbBackend backend = LmdbBackend.open(directory, 1L << 30, List.of(TABLE))) {
             try (WriteTxn txn = backend.write()) {
                 for (int i = 0; i < RECORDS; i++) {
                     ByteBuffer value = txn.append(TABLE, key(i), VALUE_BYTES);

@@ -219,9 +219,13 @@ public final class BackupSource {
     /**
      * Finds the way to a point in time, and makes its files readable. See {@link PointInTime#find}.
      *
-     * @param line the only line to read; if empty, all
      * @throws ArchiveException also when the place may have the backups of several histories
      */
+    public Found find(Target target, boolean withoutHash, Path scratch, WorkProgress progress) throws IOException {
+        return find(target, OptionalLong.empty(), withoutHash, scratch, progress);
+    }
+
+    /** @param line the only line to read; if empty, all */
     public Found find(Target target, OptionalLong line, boolean withoutHash, Path scratch, WorkProgress progress)
             throws IOException {
         List<Founding> all = selected();

@@ -78,8 +78,8 @@ class BackupDirectoryTest {
         BackupDirectory other = BackupDirectory.of(top, 1, 2);
         other.prepare();
         Files.createFile(other.full(Instant.EPOCH, 1, 1, OptionalLong.empty()));
-        assertThatThrownBy(() -> BackupSource.of(top, null)
-                        .find(new Target.AtRevision(1), OptionalLong.empty(), false, top, WorkProgress.UNSEEN))
+        assertThatThrownBy(() ->
+                        BackupSource.of(top, null).find(new Target.AtRevision(1), false, top, WorkProgress.UNSEEN))
                 .isInstanceOf(ArchiveException.class)
                 .hasMessageContaining("has backups of 2 clusters; specify one of them")
                 .hasMessageContaining("0000000000000002");

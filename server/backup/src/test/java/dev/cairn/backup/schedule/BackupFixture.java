@@ -341,8 +341,7 @@ final class BackupFixture {
 
     PointInTime find(Target target) throws IOException {
         BackupSource source = BackupSource.of(top, null);
-        return source.find(target, OptionalLong.empty(), false, top, WorkProgress.UNSEEN)
-                .way();
+        return source.find(target, false, top, WorkProgress.UNSEEN).way();
     }
 
     Content restored(PointInTime way) throws IOException {

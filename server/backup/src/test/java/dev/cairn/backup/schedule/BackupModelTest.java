@@ -33,7 +33,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -186,8 +185,8 @@ class BackupModelTest {
             Path scratch = Files.createTempDirectory(top, "scratch");
             try {
                 BackupSource source = source();
-                PointInTime found = source.find(target, OptionalLong.empty(), false, scratch, WorkProgress.UNSEEN)
-                        .way();
+                PointInTime found =
+                        source.find(target, false, scratch, WorkProgress.UNSEEN).way();
                 long revision = found.revision();
                 Map<String, KeyValue> expected = fixture.history().at(revision);
                 assertThat(fixture.restored(found).at(revision)).isEqualTo(expected);

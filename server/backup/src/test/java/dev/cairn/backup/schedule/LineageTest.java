@@ -156,7 +156,7 @@ class LineageTest {
     }
 
     private BackupSource.Found find(Path place, Target target) throws IOException {
-        return BackupSource.of(place, null).find(target, OptionalLong.empty(), false, top, WorkProgress.UNSEEN);
+        return BackupSource.of(place, null).find(target, false, top, WorkProgress.UNSEEN);
     }
 
     private void assertRefused(int directories) {

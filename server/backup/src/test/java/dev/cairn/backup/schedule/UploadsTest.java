@@ -151,8 +151,7 @@ class UploadsTest {
     private PointInTime find(BucketUrl url, Target target) throws IOException {
         Path scratch = Files.createTempDirectory(top, "scratch");
         BackupSource source = BackupSource.of(new BackupBucket(bucket, url, key));
-        return source.find(target, OptionalLong.empty(), false, scratch, WorkProgress.UNSEEN)
-                .way();
+        return source.find(target, false, scratch, WorkProgress.UNSEEN).way();
     }
 
     private long restore(Target target) throws IOException {
