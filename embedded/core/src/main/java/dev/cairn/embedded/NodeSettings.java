@@ -95,9 +95,12 @@ final class NodeSettings {
             long bump = date.isPresent() || cluster.members().size() == 1
                     ? RevisionBump.byDate(content, date.orElseGet(Instant::now))
                     : RevisionBump.MARGIN;
-            // A date raises different snapshots to one revision, by different amounts.
-            RestoredCluster bound = date.isPresent() ? cluster.boundTo(List.of(bump)) : cluster;
-            RestoredDirectory.at(config.dataDir(), walDirectory).write(content, bound, bump, WorkProgress.UNSEEN);
+            RestoredDirectory directory = RestoredDirectory.at(config.dataDir(), walDirectory);
+            if (date.isPresent()) {
+                // A date raises different snapshots to one revision, which would hide the mistake.
+                directory.bindClusterIdToData();
+            }
+            directory.write(content, cluster, bump, WorkProgress.UNSEEN);
         } catch (IOException | ConfigException | StartException e) {
             throw new EmbeddedEtcdException("cannot restore " + snapshot + ": " + FileFailures.text(e), e);
         }

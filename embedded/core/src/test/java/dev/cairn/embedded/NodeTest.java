@@ -359,8 +359,9 @@ class NodeTest {
         Instant date = Instant.now();
         Stream.of("a", "b").forEach(this::peer);
         List<Long> clusterIds = new ArrayList<>();
-        try (EtcdNode old = node("old").start()) {
-            for (String name : peers.keySet()) {
+        for (String name : peers.keySet()) {
+            // Both snapshots have revision 2.
+            try (EtcdNode old = node("old-" + name).start()) {
                 Path file = directory.resolve(name + ".db");
                 old.client().put("/key", name);
                 old.snapshot(file);

@@ -70,7 +70,6 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     point.line(),
                     false,
                     revision -> revision + RevisionBump.MARGIN,
-                    false,
                     (origin, first) -> null,
                     progress);
             RestoredDirectory directory = RestoredDirectory.at(scratch, Optional.empty());

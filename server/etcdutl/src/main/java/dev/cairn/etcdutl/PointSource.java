@@ -3,9 +3,7 @@ package dev.cairn.etcdutl;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.storage.directory.Link;
-import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.CompactedHistory;
 import dev.cairn.storage.snapshot.DatabaseFile;
@@ -27,7 +25,6 @@ final class PointSource implements RestoredDirectory.Source {
     private final OptionalLong line;
     private final boolean skipHashCheck;
     private final LongUnaryOperator start;
-    private final boolean bindsClusterId;
     private final WorkProgress progress;
     private final BiFunction<String, Long, @Nullable Link> link;
     private BackupSource.@Nullable Found result;
@@ -45,7 +42,6 @@ final class PointSource implements RestoredDirectory.Source {
             OptionalLong line,
             boolean skipHashCheck,
             LongUnaryOperator start,
-            boolean bindsClusterId,
             BiFunction<String, Long, @Nullable Link> link,
             WorkProgress progress) {
         this.backups = backups;
@@ -53,7 +49,6 @@ final class PointSource implements RestoredDirectory.Source {
         this.line = line;
         this.skipHashCheck = skipHashCheck;
         this.start = start;
-        this.bindsClusterId = bindsClusterId;
         this.link = link;
         this.progress = progress;
     }
@@ -82,14 +77,6 @@ final class PointSource implements RestoredDirectory.Source {
     @Override
     public long revisionBump(long asked) {
         return bump;
-    }
-
-    /** The full backup counts too, because the leases and alarms come from it. */
-    @Override
-    public MemberIdentity identity(RestoredCluster asked) {
-        List<Long> data = List.of(
-                plan().revision(), plan().full().revision(), plan().full().index());
-        return (bindsClusterId ? asked.boundTo(data) : asked).identity();
     }
 
     @Override

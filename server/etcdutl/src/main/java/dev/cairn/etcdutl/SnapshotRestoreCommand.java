@@ -203,6 +203,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         if (!isBumpGiven()) {
             long first = firstRevision.isPresent() ? firstRevision.get() : firstRevision(backups, asked, now);
             start = revision -> first;
+            directory.bindClusterIdToData();
             if (several) {
                 // Members that begin at different revisions must not form a cluster.
                 cluster = cluster(initialClusterToken + '/' + first);
@@ -216,7 +217,6 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 point.line(),
                 skipHashCheck,
                 start,
-                !isBumpGiven(),
                 (origin, first) -> BackupDirectory.isFounding(origin) && origin.startsWith(id)
                         ? new Link(Link.Kind.RESTORED, origin, now, first)
                         : null,

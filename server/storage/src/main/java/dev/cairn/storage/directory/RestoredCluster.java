@@ -53,10 +53,4 @@ public record RestoredCluster(MemberIdentity identity, List<Member> members) {
         long cluster = MemberIdentity.clusterId(members.stream().map(Member::id).toList());
         return new RestoredCluster(new MemberIdentity(cluster, self), members);
     }
-
-    /** Mixes numbers that identify the data into the cluster ID, so that members with other data cannot join. */
-    public RestoredCluster boundTo(List<Long> data) {
-        long id = MemberIdentity.clusterId(List.of(identity.clusterId(), MemberIdentity.clusterId(data)));
-        return members.size() == 1 ? this : new RestoredCluster(new MemberIdentity(id, identity.memberId()), members);
-    }
 }

@@ -6,12 +6,12 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.V2StoreFormat;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.DatabaseWriter;
 import dev.cairn.storage.snapshot.SnapshotRestore;
 import dev.cairn.storage.snapshot.TableSource;
@@ -23,6 +23,7 @@ import dev.cairn.wal.WalOptions;
 import dev.cairn.wal.WalWriter;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -58,6 +59,8 @@ public final class RestoredDirectory {
 
     /** The path of the log relative to the member's directory. */
     private final Path logInside;
+
+    private boolean bindsClusterId;
 
     private RestoredDirectory(Path dataDir, Optional<Path> elsewhere, Path logInside) {
         this.dataDir = dataDir;
@@ -115,6 +118,14 @@ public final class RestoredDirectory {
         }
     }
 
+    /**
+     * Mixes a digest of the restored database into the ID of a cluster of several members, so that members with other
+     * data cannot join. Otherwise the ID is the one that etcd derives.
+     */
+    public void bindClusterIdToData() {
+        bindsClusterId = true;
+    }
+
     /** The final path of the log. */
     public Path wal() {
         return elsewhere.orElse(dataDir.resolve(MEMBER).resolve(logInside));
@@ -147,11 +158,6 @@ public final class RestoredDirectory {
         /** What to add to the newest revision of the opened content, if that is not what the caller has asked for. */
         default long revisionBump(long asked) {
             return asked;
-        }
-
-        /** The IDs for the new log, which may depend on the content. Called after {@link #close}. */
-        default MemberIdentity identity(RestoredCluster asked) {
-            return asked.identity();
         }
 
         /** Adds files to the directory of the new log. Called after {@link #close}. */
@@ -231,8 +237,12 @@ public final class RestoredDirectory {
         Path log = elsewhere.map(RestoredDirectory::unfinished).orElse(unfinished.resolve(logInside));
         Directories.deleteTree(log);
         Directories.createPrivate(log);
-        MemberIdentity identity = content.identity(cluster);
-        WalMetadata metadata = new WalMetadata(identity.memberId(), identity.clusterId());
+        long clusterId = cluster.identity().clusterId();
+        if (bindsClusterId && members.size() > 1) {
+            clusterId ^= ByteBuffer.wrap(DatabaseFile.sha256(snap.resolve("db"), bytes, progress))
+                    .getLong();
+        }
+        WalMetadata metadata = new WalMetadata(cluster.identity().memberId(), clusterId);
         // Every member has voted for the first one, as in a directory made by etcd's tool.
         HardState state = new HardState(term, members.get(0).id(), index);
         try (WalWriter wal = WalWriter.create(

@@ -83,19 +83,26 @@ public final class DatabaseFile implements TableSource, AutoCloseable {
                 throw new IOException("snapshot missing hash but --skip-hash-check=false");
             }
             long all = length - DIGEST_BYTES;
-            MessageDigest digest = Digests.sha256();
-            ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
-            for (long at = 0; at < all; at += piece.limit()) {
-                read(channel, at, piece.clear().limit((int) Math.min(PIECE_BYTES, all - at)), path);
-                digest.update(piece.duplicate());
-                progress.at("checking", at, all);
-            }
             ByteBuffer named = ByteBuffer.allocate(DIGEST_BYTES);
             read(channel, all, named, path);
-            byte[] found = digest.digest();
+            byte[] found = sha256(path, all, progress);
             if (!Arrays.equals(found, named.array())) {
                 throw new IOException("expected sha256 " + decimal(named.array()) + ", got " + decimal(found));
             }
+        }
+    }
+
+    /** The digest of the file up to this length. */
+    public static byte[] sha256(Path path, long length, WorkProgress progress) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            MessageDigest digest = Digests.sha256();
+            ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
+            for (long at = 0; at < length; at += piece.limit()) {
+                read(channel, at, piece.clear().limit((int) Math.min(PIECE_BYTES, length - at)), path);
+                digest.update(piece.duplicate());
+                progress.at("checking", at, length);
+            }
+            return digest.digest();
         }
     }
 
