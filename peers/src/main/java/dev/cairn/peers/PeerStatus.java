@@ -14,6 +14,9 @@ final class PeerStatus {
     /** On the monotonic clock; empty while the peer is not active. */
     private volatile OptionalLong sinceNanos = OptionalLong.empty();
 
+    /** Set after an expected failure, of which a joining peer causes many. Its end is not logged either. */
+    private volatile boolean quiet;
+
     PeerStatus(long id, PeerListener listener) {
         this.id = id;
         this.listener = listener;
@@ -31,7 +34,7 @@ final class PeerStatus {
             sinceNanos = OptionalLong.of(System.nanoTime());
             listener.peerActive(id);
         }
-        LOG.atInfo()
+        (quiet ? LOG.atDebug() : LOG.atInfo())
                 .setMessage("peer became active")
                 .addKeyValue("peer-id", Long.toHexString(id))
                 .log();
@@ -49,6 +52,7 @@ final class PeerStatus {
             was = sinceNanos.isPresent();
             sinceNanos = OptionalLong.empty();
             if (was) {
+                quiet = expected;
                 listener.peerInactive(id);
             }
         }

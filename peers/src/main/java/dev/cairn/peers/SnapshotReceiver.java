@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * {@link SnapshotSink}. Confined to the connection's event loop, except for the jobs, of which at most one runs at a
  * time.
  *
- * <p>While a job writes the received bytes, nothing more is read from the connection. So a slow disk slows down the
- * sender, and memory holds only the bytes of one read from the socket.
+ * <p>Reading goes on while a job writes, because each hand-over between busy threads takes milliseconds. It pauses
+ * when {@link #PENDING_PARTS_MAX} parts wait, so a slow disk slows down the sender.
  */
 final class SnapshotReceiver implements RaftHttpHandler.Body {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
@@ -32,6 +32,9 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
      * sender.
      */
     static final int RECEIVING_MAX = 8;
+
+    /** 1 MiB in the parts of the HTTP decoder. One read from the socket may add to it. */
+    private static final int PENDING_PARTS_MAX = 128;
 
     /** The response. */
     record Result(int status, String text) {}
@@ -162,7 +165,6 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
             failed("too many concurrent incoming snapshots");
             return;
         }
-        ctx.channel().config().setAutoRead(false);
         if (in.isReadable()) {
             keep(in.readRetainedSlice(in.readableBytes()));
         }
@@ -179,8 +181,12 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
         next();
     }
 
-    /** Starts the next step, unless a job is running. */
     private void next() {
+        startJob();
+        ctx.channel().config().setAutoRead(ended || (!complete && pending.size() < PENDING_PARTS_MAX));
+    }
+
+    private void startJob() {
         Message current = message;
         if (ended || jobRunning || current == null) {
             return;
@@ -198,8 +204,6 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
         } else if (complete) {
             committing = true;
             job(target::commit);
-        } else {
-            ctx.read();
         }
     }
 

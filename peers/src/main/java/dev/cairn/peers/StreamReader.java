@@ -42,6 +42,12 @@ final class StreamReader {
     /** A peer that refuses does so ten times a second; the warning is repeated only at this interval. */
     private static final long REPEATED_WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /**
+     * A joining member refuses streams until it has caught up, and a TLS handshake for each request would slow that
+     * down. A connection is still renewed, because the peer's name may lead elsewhere by then.
+     */
+    private static final int REQUESTS_PER_CONNECTION = 20;
+
     private final StreamKind kind;
     private final Peer.Link link;
     private final InboundFilter inboundFilter;
@@ -111,12 +117,11 @@ final class StreamReader {
             connected.close();
             return;
         }
-        channel = connected;
         if (!connected.isActive()) {
             // Already closed: its handler has scheduled the next attempt.
-            channel = null;
             return;
         }
+        channel = connected;
         FullHttpRequest request = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.GET, kind.path(link.config().localId()), Unpooled.EMPTY_BUFFER);
         request.headers().set("Host", url.authority());
@@ -124,7 +129,7 @@ final class StreamReader {
         request.headers().set(PeerHeaders.TO, Long.toHexString(link.peer()));
         // The write ends after the TLS handshake, which has a time limit of its own.
         connected.writeAndFlush(request).addListener(written -> {
-            if (connected.isActive()) {
+            if (connected.isActive() && connected.pipeline().get(ReadTimeoutHandler.class) == null) {
                 connected
                         .pipeline()
                         .addBefore(
@@ -165,13 +170,14 @@ final class StreamReader {
                 .log();
     }
 
-    /** Handles the response on one connection. */
+    /** Handles the responses on one connection. */
     private final class ResponseHandler extends ChannelInboundHandlerAdapter {
         private final PeerUrl url;
         private final StreamDecoder decoder = kind.decoder(link.config().localId(), link.peer());
         private final StringBuilder refusal = new StringBuilder();
         private @Nullable ReceiveBuffer accumulator;
         private int code;
+        private int responses;
         private @Nullable String failure;
 
         ResponseHandler(PeerUrl url) {
@@ -210,19 +216,36 @@ final class StreamReader {
                     if (accumulator == null && failure == null) {
                         refused();
                     }
-                    ctx.close();
+                    retryOrClose(ctx);
                 }
             }
         }
 
+        private void retryOrClose(ChannelHandlerContext ctx) {
+            if (code != 200 && failure != null && !stopped && ++responses < REQUESTS_PER_CONNECTION) {
+                notEstablished(url, failure);
+                if (link.picker().pick().equals(url)) {
+                    long pause = PeerConfig.REDIAL_INTERVAL.toNanos();
+                    link.loop().schedule(() -> sendRequest(url, ctx.channel()), pause, TimeUnit.NANOSECONDS);
+                    return;
+                }
+            }
+            ctx.close();
+        }
+
         private void begin(ChannelHandlerContext ctx, HttpResponse response) {
             code = response.status().code();
+            failure = null;
+            refusal.setLength(0);
             if (stopped) {
                 return;
             }
             // Also for a refusal, which may tell that the peer knows the local member by another directory.
             if (!PeerHeaders.isAdmitted(response.headers(), link.host())) {
-                fail(ctx, PeerHeaders.DIRECTORY_MISMATCH);
+                failure = PeerHeaders.DIRECTORY_MISMATCH;
+                if (code == 200) {
+                    ctx.close();
+                }
                 return;
             }
             if (code != 200) {

@@ -37,6 +37,8 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two transports, or one and a peer that misbehaves, over real sockets. */
 @Timeout(60)
@@ -135,6 +137,30 @@ class PeerTransportTest {
             b.transport.send(List.of(
                     Message.builder(MessageType.HEARTBEAT_RESP).to(A).from(B).build()));
             awaiting().untilAsserted(() -> assertThat(b.unreachable).contains(A));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldRepeatRefusedStreamRequestsOnTheirConnections(boolean admitted) {
+        PeerConfig patient = TestMember.config(A, TestMember.CLUSTER, LIMIT, LIMIT, LIMIT);
+        try (TestMember a = new TestMember(A, new TestMember.Options(patient, null, null, null));
+                TestMember b = new TestMember(B)) {
+            a.directoryIds = "of a";
+            b.directoryIds = "of b";
+            a.admitting = admitted;
+            b.admitting = admitted;
+            a.transport.addPeer(B, List.of(b.url()));
+
+            // The probe has one connection, and each stream is on its second.
+            awaiting().until(() -> b.accepted.get() >= 5);
+            assertThat(b.introductions).hasValueGreaterThanOrEqualTo(40);
+            assertThat(a.isActive(B)).isFalse();
+
+            a.admitting = true;
+            b.admitting = true;
+            b.transport.addPeer(A, List.of(a.url()));
+            awaitStreams(a, b);
         }
     }
 
@@ -768,7 +794,7 @@ class PeerTransportTest {
                 .build();
     }
 
-    private static Message snapshot(long index) {
+    static Message snapshot(long index) {
         return Message.builder(MessageType.SNAP)
                 .to(B)
                 .from(A)

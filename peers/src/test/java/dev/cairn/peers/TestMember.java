@@ -76,6 +76,7 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
     final AtomicLong receivedBytes = new AtomicLong();
     final AtomicInteger snapshotsUnderWay = new AtomicInteger();
     final AtomicInteger accepted = new AtomicInteger();
+    final AtomicInteger introductions = new AtomicInteger();
     final AtomicInteger activeChanges = new AtomicInteger();
     /** The directory IDs that peers have presented. */
     final Set<String> presented = ConcurrentHashMap.newKeySet();
@@ -203,6 +204,7 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
     @Override
     public boolean admits(String ids) {
         presented.add(ids);
+        introductions.incrementAndGet();
         return admitting;
     }
 
