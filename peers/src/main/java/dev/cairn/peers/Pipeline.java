@@ -1,5 +1,7 @@
 package dev.cairn.peers;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +45,9 @@ final class Pipeline {
     /** Messages delivered since the last failure. */
     private long delivered;
 
+    /** Sent in place of the queued heartbeat. Reads cause so many that they would keep appends out of the queue. */
+    private volatile @Nullable Message newestHeartbeat;
+
     Pipeline(Peer.Link link) {
         this.link = link;
         this.limit = link.config().dialTimeout().plus(link.config().readTimeout());
@@ -52,6 +58,10 @@ final class Pipeline {
 
     /** Queues a message; returns false if the queue is full. {@link #flush} sends it. */
     boolean offer(Message message) {
+        if (message.type() == MessageType.HEARTBEAT) {
+            newestHeartbeat = message;
+            return queue.stream().anyMatch(queued -> queued.type() == MessageType.HEARTBEAT) || queue.offer(message);
+        }
         return queue.offer(message);
     }
 
@@ -80,7 +90,7 @@ final class Pipeline {
                 if (message == null) {
                     return;
                 }
-                post(connection, message);
+                post(connection, message.type() == MessageType.HEARTBEAT ? requireNonNull(newestHeartbeat) : message);
             }
         }
     }

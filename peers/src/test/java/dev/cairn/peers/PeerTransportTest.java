@@ -528,7 +528,9 @@ class PeerTransportTest {
         try (TestMember a = new TestMember(A, new TestMember.Options(patient, null, null, null));
                 TestMember b = new TestMember(B)) {
             a.transport.addRemote(B, List.of(b.url()));
-            List<Message> full = Collections.nCopies(Pipeline.QUEUE_MESSAGES_MAX, heartbeat(1));
+            List<Message> full = Collections.nCopies(
+                    Pipeline.QUEUE_MESSAGES_MAX,
+                    Message.builder(MessageType.APP).from(A).to(B).build());
             a.transport.send(full);
             awaiting().until(() -> b.received.size() == full.size());
             assertThat(b.accepted).hasValue(1);
@@ -536,6 +538,25 @@ class PeerTransportTest {
             a.transport.send(full);
             awaiting().until(() -> b.received.size() == 2 * full.size());
             assertThat(b.accepted).hasValueGreaterThan(1);
+        }
+    }
+
+    @Test
+    void shouldPostOnlyTheNewestOfTheWaitingHeartbeats() {
+        PeerConfig patient = TestMember.config(A, TestMember.CLUSTER, LIMIT, LIMIT, LIMIT);
+        try (TestMember a = new TestMember(A, new TestMember.Options(patient, null, null, null));
+                TestMember b = new TestMember(B)) {
+            a.transport.addRemote(B, List.of(b.url()));
+            List<Message> messages = new ArrayList<>();
+            for (int commit = 1; commit < 100; commit++) {
+                messages.add(heartbeat(commit));
+            }
+            Message append = Message.builder(MessageType.APP).from(A).to(B).build();
+            messages.addAll(List.of(append, heartbeat(100)));
+            a.transport.send(messages);
+
+            awaiting().until(() -> b.received.size() >= 2);
+            assertThat(b.received).containsExactly(heartbeat(100), append);
         }
     }
 
