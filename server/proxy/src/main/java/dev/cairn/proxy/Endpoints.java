@@ -3,6 +3,7 @@ package dev.cairn.proxy;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoText;
+import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.transport.tls.TlsException;
 import dev.cairn.transport.tls.UpstreamTls;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Finds the members that a proxy connects to, from the SRV records of a domain: services under
@@ -26,35 +28,28 @@ final class Endpoints {
 
     private Endpoints() {}
 
-    /**
-     * The settings of the discovery.
-     *
-     * @param domain empty to disable discovery
-     * @param serviceName distinguishes several clusters in one domain; empty if there is only one
-     * @param authorities file of the CA certificates to verify with; empty for those that the runtime trusts
-     * @param insecure whether endpoints are accepted without verifying their certificates
-     */
-    record Discovery(String domain, String serviceName, String authorities, boolean insecure) {}
-
     /** One discovered member. */
     record Found(String url, Names.Service service) {}
 
     /**
-     * The discovered members that pass verification.
+     * The discovered members that pass verification; none without {@code --discovery-srv}.
      *
+     * @param caFile the CA certificates to verify with; empty for those that the runtime trusts
      * @throws UnknownNameException if neither service has SRV records
      */
-    static List<Found> discover(Names names, Discovery discovery) throws UnknownNameException {
-        if (discovery.domain().isEmpty()) {
+    static List<Found> discover(Names names, FlagValues flags, String caFile) throws UnknownNameException {
+        String domain = flags.text("discovery-srv");
+        String serviceName = flags.text("discovery-srv-name");
+        if (domain.isEmpty()) {
             return List.of();
         }
         List<Found> found = new ArrayList<>();
         List<String> errors = new ArrayList<>();
         for (String scheme : List.of("https", "http")) {
             String service = (scheme.equals("https") ? "etcd-client-ssl" : "etcd-client")
-                    + (discovery.serviceName().isEmpty() ? "" : "-" + discovery.serviceName());
+                    + (serviceName.isEmpty() ? "" : "-" + serviceName);
             try {
-                for (Names.Service offered : names.services("_" + service + "._tcp." + discovery.domain())) {
+                for (Names.Service offered : names.services("_" + service + "._tcp." + domain)) {
                     found.add(
                             new Found(scheme + "://" + GoText.joinHostPort(offered.target(), offered.port()), offered));
                 }
@@ -63,33 +58,31 @@ final class Endpoints {
             }
         }
         if (errors.size() > 1) {
-            throw new UnknownNameException(discovery.domain(), String.join(" and ", errors));
+            throw new UnknownNameException(domain, String.join(" and ", errors));
         }
-        log(LOG.atInfo(), "discovered cluster from SRV", discovery, found).log();
-        if (discovery.insecure()) {
+        log(LOG.atInfo(), "discovered cluster from SRV", domain, found).log();
+        if (flags.bool("insecure-discovery")) {
             return found;
         }
-        log(LOG.atInfo(), "validating discovered SRV endpoints", discovery, found)
-                .log();
-        return secure(discovery, found);
+        log(LOG.atInfo(), "validating discovered SRV endpoints", domain, found).log();
+        return secure(domain, caFile, found);
     }
 
-    private static org.slf4j.spi.LoggingEventBuilder log(
-            org.slf4j.spi.LoggingEventBuilder line, String message, Discovery discovery, List<Found> found) {
+    private static LoggingEventBuilder log(LoggingEventBuilder line, String message, String domain, List<Found> found) {
         return line.setMessage(message)
-                .addKeyValue("srv-server", discovery.domain())
+                .addKeyValue("srv-server", domain)
                 .addKeyValue("endpoints", found.stream().map(Found::url).toList());
     }
 
     /** The members that present a valid certificate for the domain. */
-    private static List<Found> secure(Discovery discovery, List<Found> found) {
+    private static List<Found> secure(String domain, String caFile, List<Found> found) {
         List<Found> passed = new ArrayList<>();
         List<String> errors = new ArrayList<>();
         try {
             UpstreamTls tls = UpstreamTls.of(
                     new UpstreamTls.File("cert", ""),
                     new UpstreamTls.File("key", ""),
-                    new UpstreamTls.File("trusted-ca-file", discovery.authorities()),
+                    new UpstreamTls.File("trusted-ca-file", caFile),
                     true);
             for (Found candidate : found) {
                 if (!candidate.url().startsWith("https://")) {
@@ -97,7 +90,7 @@ final class Endpoints {
                     continue;
                 }
                 try {
-                    handshake(tls, discovery.domain(), candidate.service());
+                    handshake(tls, domain, candidate.service());
                     passed.add(candidate);
                 } catch (IOException e) {
                     errors.add('"' + candidate.url() + "\" failed to dial (" + e.getMessage() + ")");
@@ -107,10 +100,10 @@ final class Endpoints {
             errors.add(String.valueOf(e.getMessage()));
         }
         if (errors.isEmpty()) {
-            log(LOG.atInfo(), "using validated discovered SRV endpoints", discovery, passed)
+            log(LOG.atInfo(), "using validated discovered SRV endpoints", domain, passed)
                     .log();
         } else {
-            log(LOG.atWarn(), "failed to validate discovered endpoints", discovery, passed)
+            log(LOG.atWarn(), "failed to validate discovered endpoints", domain, passed)
                     .addKeyValue("error", String.join(",", errors))
                     .log();
         }

@@ -161,12 +161,7 @@ public final class GatewayCommand implements Subcommand {
     }
 
     private List<Backend> discovered(FlagValues values) throws UnknownNameException {
-        Endpoints.Discovery discovery = new Endpoints.Discovery(
-                values.text("discovery-srv"),
-                values.text("discovery-srv-name"),
-                values.text("trusted-ca-file"),
-                values.bool("insecure-discovery"));
-        return Endpoints.discover(names, discovery).stream()
+        return Endpoints.discover(names, values, values.text("trusted-ca-file")).stream()
                 .map(found -> new Backend(
                         found.service().target(),
                         found.service().port(),

@@ -312,14 +312,7 @@ public final class GrpcProxyCommand implements Subcommand {
     }
 
     private List<String> endpoints(FlagValues values) throws UnknownNameException {
-        List<String> found = Endpoints.discover(
-                        names,
-                        new Endpoints.Discovery(
-                                values.text("discovery-srv"),
-                                values.text("discovery-srv-name"),
-                                values.text("cacert"),
-                                values.bool("insecure-discovery")))
-                .stream()
+        List<String> found = Endpoints.discover(names, values, values.text("cacert")).stream()
                 .map(Endpoints.Found::url)
                 .toList();
         return found.isEmpty() ? values.texts("endpoints") : found;
