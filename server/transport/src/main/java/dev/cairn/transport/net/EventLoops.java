@@ -68,7 +68,13 @@ public final class EventLoops implements AutoCloseable {
         int loops = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         IoHandlerFactory selector = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         ThreadOwner threads = new ThreadOwner();
-        return new EventLoops(threads, new MultiThreadIoEventLoopGroup(loops, factory(threads), selector), epoll);
+        EventLoopGroup group = new MultiThreadIoEventLoopGroup(loops, factory(threads), selector) {
+            @Override
+            protected ClosingLoop newChild(Executor executor, IoHandlerFactory handlers, Object... unused) {
+                return new ClosingLoop(this, executor, handlers);
+            }
+        };
+        return new EventLoops(threads, group, epoll);
     }
 
     /**

@@ -1,7 +1,6 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.threads.ThreadOwner;
-import io.grpc.netty.shaded.io.netty.channel.SingleThreadIoEventLoop;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import java.util.Objects;
 import java.util.concurrent.ThreadFactory;
@@ -11,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  * The event loop of a member inside an application. It reports each {@link Error} to the owner of its thread, where
  * Netty would only log it. Then it goes on, because the member needs it to close its ports. Thread-safe.
  */
-final class PortableLoop extends SingleThreadIoEventLoop {
+final class PortableLoop extends ClosingLoop {
     private final Runnable reporting = this::runPolled;
     private @Nullable Runnable polled;
 
     PortableLoop(ThreadFactory threads) {
-        super(null, threads, NioIoHandler.newFactory());
+        super(null, task -> threads.newThread(task).start(), NioIoHandler.newFactory());
     }
 
     @Override
@@ -24,8 +23,6 @@ final class PortableLoop extends SingleThreadIoEventLoop {
         while (true) {
             try {
                 super.run();
-                // Netty leaves the channels open if the shutdown begins while the loop runs tasks.
-                ioHandler().prepareToDestroy();
                 return;
             } catch (Error e) {
                 if (!ThreadOwner.reportToOwner(e) || isShuttingDown()) {
