@@ -82,7 +82,7 @@ final class NodeSettings {
     static void restore(ServerConfig config, Path snapshot, Optional<Instant> date) throws InterruptedException {
         SharedThreads.detach(config);
         Optional<Path> walDirectory = Optional.of(config.walDir()).filter(path -> !path.startsWith(config.memberDir()));
-        // Members that begin at different revisions must not form a cluster.
+        // The token determines the member IDs, on which all members must agree.
         String token = config.initialClusterToken() + (date.isPresent() ? "/" + date.get() : "");
         try (DatabaseFile content = DatabaseFile.open(snapshot, false, WorkProgress.UNSEEN)) {
             RestoredCluster cluster = RestoredCluster.of(

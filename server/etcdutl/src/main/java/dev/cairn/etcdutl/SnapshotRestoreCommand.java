@@ -205,7 +205,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             start = revision -> first;
             directory.bindClusterIdToData();
             if (several) {
-                // Members that begin at different revisions must not form a cluster.
+                // The token determines the member IDs, on which all members must agree.
                 cluster = cluster(initialClusterToken + '/' + first);
             }
         }
