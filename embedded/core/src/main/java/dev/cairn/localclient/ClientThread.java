@@ -112,10 +112,14 @@ final class ClientThread implements Executor {
             this.task = task;
         }
 
-        /** Replaces an earlier setting. */
         void set(long delayNanos) {
+            setAt(now() + delayNanos);
+        }
+
+        /** Replaces an earlier setting. Reads no clock, so a pause of the thread cannot move the deadline. */
+        void setAt(long deadlineNanos) {
             cancel();
-            dueNanos = now() + delayNanos;
+            dueNanos = deadlineNanos;
             sequence = ++timersSet;
             timers.add(this);
         }

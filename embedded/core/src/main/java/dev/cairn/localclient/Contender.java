@@ -88,7 +88,7 @@ final class Contender extends Operation<Optional<HeldLock>> {
     }
 
     private void endAfter(long nanos) {
-        patience.set(createdNanos + nanos - caller.connection().thread.now());
+        patience.setAt(createdNanos + nanos);
     }
 
     /** Takes the last place in the store's queue. */

@@ -77,16 +77,13 @@ final class RenewedLease implements Lease, Activity {
 
     @Override
     public void start() {
-        renewal.set(confirmedNanos + ttlNanos / RENEWALS_PER_TTL - connection.thread.now());
+        renewal.setAt(confirmedNanos + ttlNanos / RENEWALS_PER_TTL);
         watchDeadline();
     }
 
-    /** Not positive once the lease has ended. */
-    private long leftNanos() {
+    private long deadlineNanos() {
         synchronized (lock) {
-            return state == State.HELD
-                    ? confirmedNanos + ttlNanos - ttlNanos / MARGIN_PARTS - connection.thread.now()
-                    : 0;
+            return confirmedNanos + ttlNanos - ttlNanos / MARGIN_PARTS;
         }
     }
 
@@ -127,9 +124,8 @@ final class RenewedLease implements Lease, Activity {
     }
 
     private void watchDeadline() {
-        long left = leftNanos();
-        if (left > 0) {
-            expiry.set(left);
+        if (isAlive()) {
+            expiry.setAt(deadlineNanos());
         } else {
             abort();
         }
@@ -142,7 +138,9 @@ final class RenewedLease implements Lease, Activity {
 
     @Override
     public boolean isAlive() {
-        return leftNanos() > 0;
+        synchronized (lock) {
+            return state == State.HELD && connection.thread.now() < deadlineNanos();
+        }
     }
 
     @Override

@@ -157,7 +157,7 @@ final class Request<T> implements Activity {
             abort();
             return;
         }
-        timeout.set(createdNanos + Caller.nanosOf(limit) - connection.thread.now());
+        timeout.setAt(createdNanos + Caller.nanosOf(limit));
         operation.start(this::succeed, this::fail);
     }
 
