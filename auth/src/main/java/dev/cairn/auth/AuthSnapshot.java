@@ -28,6 +28,9 @@ public final class AuthSnapshot {
             .setRangeEnd(ByteString.copyFrom(new byte[] {0}))
             .build();
 
+    /** The objects that hold one user, role, permission or role of a user, without their names and keys. */
+    private static final long OVERHEAD_BYTES = 160;
+
     private record Permissions(KeyIntervals read, KeyIntervals write) {}
 
     private final boolean enabled;
@@ -51,6 +54,20 @@ public final class AuthSnapshot {
     /** The auth revision: starts at 1 and grows by one with each change of users, roles or permissions. */
     public long revision() {
         return revision;
+    }
+
+    /** Estimates the heap that users and roles take. A name is held twice: as a key, and in its record. */
+    public long heapBytes() {
+        long bytes = 0;
+        for (User user : users.values()) {
+            bytes += user.getSerializedSize() + user.getName().size() + OVERHEAD_BYTES * (1 + user.getRolesCount());
+        }
+        for (Role role : roles.values()) {
+            bytes += role.getSerializedSize()
+                    + role.getName().size()
+                    + OVERHEAD_BYTES * (1 + role.getKeyPermissionCount());
+        }
+        return bytes;
     }
 
     Map<String, User> users() {

@@ -23,6 +23,10 @@ public enum EtcdError {
             Status.Code.RESOURCE_EXHAUSTED,
             "etcdserver: not enough memory for more leases or leased keys: they may use a third of the heap; "
                     + "revoke leases, or increase the heap size (-Xmx)"),
+    TOO_MANY_USERS(
+            Status.Code.RESOURCE_EXHAUSTED,
+            "etcdserver: not enough memory for more users, roles or permissions: they may use an eighth of the heap; "
+                    + "delete some, or increase the heap size (-Xmx)"),
     RESPONSE_TOO_LARGE(
             Status.Code.RESOURCE_EXHAUSTED,
             "etcdserver: not enough memory for the response: pending responses may use a quarter of the heap; "

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
@@ -19,7 +20,12 @@ import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
+import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchGrpc;
+import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
@@ -35,6 +41,9 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -286,19 +295,80 @@ class FullMemoryTest {
         }
     }
 
-    /** Roles are data, and all of them are in the heap. */
+    /** As a proxy or an API server does after a reconnection. The responses are larger than their budget. */
     @Test
-    void shouldExitWhenTheHeapIsFull() {
+    void shouldHoldBackManyWatchesOfOneConnectionInsteadOfResettingThem() {
+        int streams = 60;
+        int keys = 100;
         try (ServerProcess server = started(HEAP);
                 Client client = new Client(server)) {
-            assertExits(server, "Java heap space", () -> {
-                for (int i = 0; i < 5000; i++) {
-                    AuthGrpc.newBlockingStub(client.channel())
-                            .roleAdd(AuthRoleAddRequest.newBuilder()
-                                    .setName(i + "r".repeat(32_000))
-                                    .build());
-                }
-            });
+            for (int i = 0; i < keys; i++) {
+                client.put("k" + i, ByteString.copyFrom(new byte[30_000]));
+            }
+            AtomicInteger events = new AtomicInteger();
+            Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+            for (int i = 0; i < streams; i++) {
+                WatchCreateRequest.Builder create = WatchCreateRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .setRangeEnd(ByteString.copyFromUtf8("l" + i))
+                        .setStartRevision(1 + i % 2);
+                WatchGrpc.newStub(client.channel())
+                        .watch(new StreamObserver<WatchResponse>() {
+                            @Override
+                            public void onNext(WatchResponse response) {
+                                events.addAndGet(response.getEventsCount());
+                            }
+
+                            @Override
+                            public void onError(Throwable failure) {
+                                failures.add(failure);
+                            }
+
+                            @Override
+                            public void onCompleted() {
+                                failures.add(new AssertionError("the watch has ended"));
+                            }
+                        })
+                        .onNext(WatchRequest.newBuilder()
+                                .setCreateRequest(create)
+                                .build());
+            }
+            server.await("all events", Group.LIMIT, () -> events.get() == streams * keys || !failures.isEmpty());
+            assertThat(failures).isEmpty();
+        }
+    }
+
+    private static void addRoles(Client client, int count) {
+        for (int i = 0; i < count; i++) {
+            AuthGrpc.newBlockingStub(client.channel())
+                    .roleAdd(AuthRoleAddRequest.newBuilder()
+                            .setName(i + "r".repeat(32_000))
+                            .build());
+        }
+    }
+
+    @Test
+    void shouldRefuseRolesThatTheHeapCannotHoldAndStartAgain() {
+        try (ServerProcess server = started(HEAP);
+                Client client = new Client(server)) {
+            assertThatThrownBy(() -> addRoles(client, 5000)).hasMessageContaining(EtcdError.TOO_MANY_USERS.message());
+            server.kill();
+            server.start();
+        }
+    }
+
+    /** All roles are in the heap, also those that were added while it was larger. */
+    @Test
+    void shouldExitWhenTheHeapIsFull() {
+        try (ServerProcess server = started("-Xmx1g");
+                Client client = new Client(server)) {
+            addRoles(client, 800);
+            server.terminate(EXIT_LIMIT);
+            server.withVariables(Map.of("CAIRN_JAVA_OPTS", HEAP));
+            assertExits(
+                    server,
+                    "Java heap space",
+                    () -> assertThat(server.tryStart(EXIT_LIMIT)).isNotNull());
         }
     }
 

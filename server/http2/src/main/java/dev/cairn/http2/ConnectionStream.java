@@ -156,7 +156,11 @@ abstract class ConnectionStream {
         long less = waitingBytes == 0 ? countedBytes : bytes;
         countedBytes -= less;
         connection.backlog().release(less);
+        connection.signalRoom();
     }
+
+    /** The connection is no longer crowded with responses. */
+    void onRoom() {}
 
     /**
      * Resets the stream if its client has stopped reading and memory is short.

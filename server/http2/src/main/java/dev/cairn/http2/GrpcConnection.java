@@ -114,6 +114,7 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
     private @Nullable FrameWriter writer;
     private final Deque<ConnectionStream> queue = new ArrayDeque<>();
     private final ResponseBacklog.Share backlog;
+    private boolean roomAwaited;
     private @Nullable Future<?> nextCheck;
     private boolean sentSinceCheck;
     private int sendWindow = Http2.INITIAL_WINDOW;
@@ -934,6 +935,23 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
         sentSinceCheck = false;
         for (ConnectionStream stream : new ArrayList<>(streams.values())) {
             stream.checkStall(sent);
+        }
+        // Other connections may have made room.
+        signalRoom();
+    }
+
+    /** Called when a stream was not ready because the connection is crowded with responses. */
+    void awaitRoom() {
+        roomAwaited = true;
+        signalRoom();
+    }
+
+    void signalRoom() {
+        if (roomAwaited && !backlog.isCrowded()) {
+            roomAwaited = false;
+            streams.values().forEach(ConnectionStream::onRoom);
+        } else if (roomAwaited) {
+            scheduleStallCheck();
         }
     }
 

@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,6 +65,7 @@ final class GrpcStream extends ConnectionStream {
 
     // Outbound state.
     private final Deque<PendingMessage> outboundMessages = new ArrayDeque<>();
+    private final AtomicBoolean awaitsRoom = new AtomicBoolean();
     private int messagesOut;
     private boolean headersSent;
     private @Nullable Status outcome;
@@ -549,7 +551,31 @@ final class GrpcStream extends ConnectionStream {
     }
 
     private void onWritten(int bytes) {
-        if (call.onWritten(bytes) && outcome == null && !closed) {
+        if (call.onWritten(bytes)) {
+            signalReady();
+        }
+    }
+
+    /** Whether the connection has room for more responses. If not, the service is told when it has. Thread-safe. */
+    boolean hasRoom() {
+        if (!connection.backlog().isCrowded()) {
+            return true;
+        }
+        if (awaitsRoom.compareAndSet(false, true)) {
+            connection.submit(connection::awaitRoom);
+        }
+        return false;
+    }
+
+    @Override
+    void onRoom() {
+        if (awaitsRoom.compareAndSet(true, false)) {
+            signalReady();
+        }
+    }
+
+    private void signalReady() {
+        if (outcome == null && !closed) {
             // Submitted as a task, so that it does not run within another callback of the service.
             connection.submit(() -> {
                 if (outcome == null && !closed) {

@@ -7,11 +7,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Bounds the memory of responses that wait for their clients, over all connections of a port. Thread-safe. A response
- * that is written at once is not counted. There are two rules:
+ * that is written at once is not counted. There are three rules:
  *
  * <ul>
  *   <li>A connection adds a response only while it holds less than four times the room that is left. So those that hold
  *       the most are refused first, and leave room for the others.
+ * <li>From twice the room that is left, the streams of a connection are not ready. So services that wait for readiness
+ *       are held back before any response is refused.
  *   <li>While more than half of the limit is taken, responses are dropped whose client has taken nothing of them for
  *       {@link #IDLE_CHECKS} checks in a row.
  * </ul>
@@ -48,10 +50,10 @@ public final class ResponseBacklog {
         return new Share(client);
     }
 
-    /** What one connection holds. Confined to its event loop. */
+    /** What one connection holds. Confined to its event loop, except for {@link #isCrowded}. */
     public final class Share {
         private final @Nullable SocketAddress client;
-        private long held;
+        private volatile long held;
         private boolean logged;
 
         private Share(@Nullable SocketAddress client) {
@@ -61,6 +63,12 @@ public final class ResponseBacklog {
         /** What a response of this size counts. Huge ones have a bound where they are built, and must leave room. */
         long countOf(long bytes) {
             return Math.min(bytes, budget.bytesMax() / ROOM_TIMES);
+        }
+
+        /** Whether the connection should send what it holds before its streams add more. */
+        boolean isCrowded() {
+            long own = held;
+            return own > 0 && own >= ROOM_TIMES / 2 * (budget.bytesMax() - budget.bytesTaken());
         }
 
         /** Counts a response that begins to wait. Returns false if it must be dropped instead. */
@@ -93,7 +101,8 @@ public final class ResponseBacklog {
 
         private void add(long bytes) {
             if (bytes != 0) {
-                held += bytes;
+                long before = held;
+                held = before + bytes;
                 budget.take(bytes);
             }
         }

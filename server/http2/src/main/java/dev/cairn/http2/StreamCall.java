@@ -180,7 +180,7 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public boolean isReady() {
-        return !cancelled && waiting.get() < READY_BYTES;
+        return !cancelled && waiting.get() < READY_BYTES && stream.hasRoom();
     }
 
     /** Subtracts written bytes. Returns whether the call has become ready by that. */

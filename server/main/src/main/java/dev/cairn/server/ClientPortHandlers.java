@@ -25,16 +25,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /** The content of the client port: the member's gRPC services, health and reflection, and the operational pages. */
 record ClientPortHandlers(
-        ServerConfig config,
-        Metrics metrics,
-        MemberHealth health,
-        ExecutorService profiler,
-        List<Extension> extensions) {
+        ServerConfig config, Metrics metrics, MemberHealth health, WorkerPools pools, List<Extension> extensions) {
     private static final String COMMON_NAME_REFUSED =
             "CommonName of client sending a request against gateway will be ignored and not used as expected\n";
 
@@ -53,7 +48,7 @@ record ClientPortHandlers(
         StatusHandlers.addVersion(pages, () -> PeerPortHandlers.versions(replication.cluster()));
         StatusHandlers.addVariables(pages, new DebugVariables(replication.control(), commandLine())::read);
         if (config.servesProfiles()) {
-            new ProfileHandlers(profiler, commandLine()).addTo(pages);
+            new ProfileHandlers(pools.profiler, commandLine()).addTo(pages);
         }
         if (config.enableGrpcGateway()) {
             addGateway(pages, services, calls, access);
@@ -102,7 +97,7 @@ record ClientPortHandlers(
 
     /** The pages that the metrics URLs serve too. */
     private Router pages(Router router) {
-        StatusHandlers.addMetrics(router, () -> metrics.scrape(profiler));
+        StatusHandlers.addMetrics(router, () -> metrics.scrape(pools.scrapes));
         new HealthHandlers(health, health).addTo(router);
         return router;
     }

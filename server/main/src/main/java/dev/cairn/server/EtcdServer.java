@@ -257,7 +257,7 @@ public final class EtcdServer implements AutoCloseable {
     /** What the client port serves. Call once. */
     ClientPort.Content clientContent() {
         var health = new MemberHealth(config, replication, stateMachine, audit, watchdog, pools.probes, metrics);
-        return new ClientPortHandlers(config, metrics, health, pools.profiler, extensions)
+        return new ClientPortHandlers(config, metrics, health, pools, extensions)
                 .content(
                         services(),
                         services.healthService(),

@@ -52,7 +52,7 @@ final class Logins implements AutoCloseable {
                 verifier,
                 replication.reads(),
                 TracedProposer.of(tracing, replication.internalProposer()));
-        return new AuthService(asCaller, login, hasher, inTurn, headers);
+        return new AuthService(control.withinMemory(asCaller), login, hasher, inTurn, headers);
     }
 
     /** The parts that the v2 API needs for users. */

@@ -141,7 +141,7 @@ public final class Supervision implements Supervisor.Host {
     /** A member that waits is alive, because a restart would not help, and not ready. */
     private Router metricsRoutes(EventLoops loops) {
         Router router = Router.plain();
-        Executor loader = loops.threads().newPool("etcd-profile", 1);
+        Executor loader = loops.threads().newPool("etcd-scrape", 1);
         Metrics waiting = metrics;
         StatusHandlers.addMetrics(router, () -> waiting.scrape(loader));
         router.get("/livez", request -> completedFuture(HttpResponse.plain(200, "ok\n")));

@@ -91,7 +91,7 @@ final class V2Api implements Extension {
                 new AdminHandlers.Statistics(config.name(), peers.traffic(), counters),
                 users,
                 replication.reads(),
-                replication.internalProposer(),
+                core.accessControl().withinMemory(replication.internalProposer()),
                 Clock.systemDefaultZone());
         Access asRoot = core.accessControl().rootAccess();
         Proposer proposer = TracedProposer.of(tracing, new CallerProposer(replication.internalProposer(), asRoot));

@@ -17,6 +17,7 @@ final class WorkerPools {
     final ExecutorService fullScans;
     final ExecutorService backups;
     final ExecutorService profiler;
+    final ExecutorService scrapes;
     final ExecutorService storeWork;
 
     WorkerPools(ThreadOwner threads) {
@@ -26,6 +27,7 @@ final class WorkerPools {
         fullScans = threads.newPool("etcd-slow", 1);
         backups = threads.newPool("etcd-backup", 1);
         profiler = threads.newPool("etcd-profile", 1);
+        scrapes = threads.newPool("etcd-scrape", 1);
         storeWork = threads.newPool("etcd-store", STORE_THREADS);
     }
 
@@ -36,6 +38,7 @@ final class WorkerPools {
         queueMetrics.register("etcd-slow", fullScans);
         queueMetrics.register("etcd-backup", backups);
         queueMetrics.register("etcd-profile", profiler);
+        queueMetrics.register("etcd-scrape", scrapes);
         queueMetrics.register("etcd-store", storeWork);
     }
 
@@ -47,6 +50,7 @@ final class WorkerPools {
         fullScans.shutdown();
         backups.shutdown();
         storeWork.shutdown();
+        scrapes.shutdown();
         profiler.shutdownNow();
     }
 }

@@ -29,6 +29,7 @@ class QueueMetricsTest {
             "etcd-backup",
             "etcd-store",
             "etcd-profile",
+            "etcd-scrape",
             "etcd-password",
             "etcd-check",
             "etcd-tls",

@@ -8,10 +8,12 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.AppliedIndexWaits;
+import dev.cairn.member.access.AuthMemory;
 import dev.cairn.member.access.RootTokens;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.api.Proposer;
 import dev.cairn.member.apply.AuthApplier;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.store.MvccStore;
@@ -27,8 +29,16 @@ public final class AccessControl {
     private final RequestAuthorizer authorizer;
     private final AppliedIndexWaits waits;
     private final Access access;
+    private final long bytesMax;
 
-    AccessControl(ServerConfig config, AuthStore users, TokenProvider tokens, Lessor lessor, Replication replication) {
+    AccessControl(
+            ServerConfig config,
+            AuthStore users,
+            TokenProvider tokens,
+            Lessor lessor,
+            Replication replication,
+            long bytesMax) {
+        this.bytesMax = bytesMax;
         this.users = users;
         this.tokens = tokens;
         this.lessor = lessor;
@@ -69,6 +79,11 @@ public final class AccessControl {
 
     public TokenProvider tokens() {
         return tokens;
+    }
+
+    /** Returns a proposer that refuses users, roles and permissions for which the heap has no room. */
+    public Proposer withinMemory(Proposer proposer) {
+        return new AuthMemory(proposer, users, bytesMax);
     }
 
     /** For the calls of clients. */

@@ -88,7 +88,13 @@ public final class MemberCore {
 
         replication = new Replication(config, state, appliedIndex::get, meter, environment);
         leases = new Leases(config, state.store(), users, replication, meter, environment);
-        access = new AccessControl(config, users, tokens, leases.lessor(), replication);
+        access = new AccessControl(
+                config,
+                users,
+                tokens,
+                leases.lessor(),
+                replication,
+                environment.limits().authBytesMax());
         // A new cluster has no version until its first leader has decided one.
         publisher = new MemberPublisher(
                 state.identity().clusterId(),

@@ -53,4 +53,10 @@ class JsonTreeTest {
                 .isInstanceOf(IOException.class)
                 .hasMessage("exceeded max depth");
     }
+
+    @Test
+    void shouldRefuseATreeThatWouldFillTheHeap() {
+        assertThatThrownBy(() -> parse("[" + "{},".repeat(50_000) + "0]"))
+                .hasMessage("JSON text has more than 50000 values");
+    }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * only while there is room for their responses. Responses may be queued by any thread and are sent on that event loop.
  *
  * <p>Bounded: the queue holds at most {@link #RESPONSES_MAX} responses or {@link #BYTES_MAX} bytes (a single response
- * may exceed this), plus the notices that a watcher was created or cancelled. Events that do not fit are rejected;
+ * may exceed this), plus the notices that a watcher was created or cancelled. While the queues of all clients exceed their {@link WatchMemory}, each takes events only when it is empty. Events that do not fit are rejected;
  * their watchers rejoin a broadcast after the queue has been drained.
  */
 final class ClientWatches implements StreamObserver<WatchRequest> {
@@ -232,7 +232,9 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     private boolean put(WatchResponse response, boolean forced) {
         lock.lock();
         try {
-            boolean full = waiting.size() >= RESPONSES_MAX || waitingBytes >= BYTES_MAX;
+            boolean full = waiting.size() >= RESPONSES_MAX
+                    || waitingBytes >= BYTES_MAX
+                    || !waiting.isEmpty() && hub.memory().queued.get() >= hub.memory().bytesMax;
             if (full && !forced) {
                 return false;
             }
@@ -240,7 +242,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
                 return true;
             }
             waiting.add(response);
-            waitingBytes += response.getSerializedSize();
+            count(response.getSerializedSize());
             if (!sending) {
                 sending = true;
                 caller.execute(this::send);
@@ -249,6 +251,11 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         } finally {
             lock.unlock();
         }
+    }
+
+    private void count(long bytes) {
+        waitingBytes += bytes;
+        hub.memory().queued.addAndGet(bytes);
     }
 
     /** Called when the watcher was too slow for its broadcast; it joins one again when there is room. */
@@ -271,7 +278,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
                     sending = false;
                     break;
                 }
-                waitingBytes -= next.getSerializedSize();
+                count(-next.getSerializedSize());
             } finally {
                 lock.unlock();
             }
@@ -323,7 +330,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
             ended = true;
             waiting.clear();
             lagging.clear();
-            waitingBytes = 0;
+            count(-waitingBytes);
         } finally {
             lock.unlock();
         }

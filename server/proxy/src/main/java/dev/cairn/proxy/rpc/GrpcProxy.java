@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -104,8 +105,10 @@ public final class GrpcProxy implements AutoCloseable {
         }
         MemberList list = new MemberList(channel, settings.advertised(), proxies);
         services = new ArrayList<>();
+        WatchMemory memory = WatchMemory.ofProcess();
         services.add(new KvProxy(kv, metrics.proxy).bindService());
-        services.add(new WatchProxy(new WatchHub(channel, loop, namespace, metrics.proxy), kv, leader).bindService());
+        services.add(new WatchProxy(new WatchHub(channel, loop, namespace, metrics.proxy, memory), kv, leader)
+                .bindService());
         services.add(new LeaseProxy(channel, renewals, leader, namespace).bindService());
         services.add(PassThroughService.of(
                 ClusterGrpc.getServiceDescriptor(),
@@ -117,6 +120,7 @@ public final class GrpcProxy implements AutoCloseable {
         services.add(PassThroughService.of(LockGrpc.getServiceDescriptor(), channel, Map.of()));
         calls = metrics.grpc(services, false);
         List<String> endpoints = members.endpoints();
+        Executor scrapes = loops.threads().newPool("etcd-scrape", 1);
         pages = new ProxyHandlers(
                 kv,
                 self == null ? null : self.channel(),
@@ -126,7 +130,7 @@ public final class GrpcProxy implements AutoCloseable {
                         loops.unixClient(),
                         loops.lookups(),
                         settings.members().tls()::forHttp)),
-                () -> metrics.scrape(loops.lookups()),
+                () -> metrics.scrape(scrapes),
                 endpoints.get((int) Math.floorMod(System.nanoTime(), (long) endpoints.size())));
         leader.open();
         if (!settings.autoSync().isZero() && !settings.autoSync().isNegative()) {

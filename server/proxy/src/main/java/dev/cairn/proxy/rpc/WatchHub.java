@@ -1,6 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * <h2>Bounds</h2>
  *
  * The watcher of a slow client leaves its broadcast, which never waits, and joins one again at its own revision when
- * there is room ({@link ClientWatches}). A broadcast holds one response. The number of broadcasts is bounded by the
+ * there is room ({@link ClientWatches}). A broadcast holds one response and one incomplete revision ({@link Fragments}). The number of broadcasts is bounded by the
  * watchers of clients.
  */
 final class WatchHub {
@@ -55,6 +57,7 @@ final class WatchHub {
     private final EventLoop loop;
     private final @Nullable Namespace namespace;
     private final ProxyMetrics metrics;
+    private final WatchMemory memory;
     private final ReentrantLock lock = new ReentrantLock();
     private final Map<Range, List<Broadcast>> broadcasts = new HashMap<>();
     private final Map<Watcher, Broadcast> broadcastOf = new HashMap<>();
@@ -66,12 +69,17 @@ final class WatchHub {
     }
 
     /** @param namespace prefix of all client keys; null for none */
-    WatchHub(Channel channel, EventLoop loop, @Nullable Namespace namespace, ProxyMetrics metrics) {
+    WatchHub(Channel channel, EventLoop loop, @Nullable Namespace namespace, ProxyMetrics metrics, WatchMemory memory) {
+        this.memory = memory;
         this.channel = channel;
         this.loop = loop;
         this.namespace = namespace;
         this.metrics = metrics;
         metrics.watchersCoalescingTotal.setSupplier(this::coalesced);
+    }
+
+    WatchMemory memory() {
+        return memory;
     }
 
     private double coalesced() {
@@ -145,6 +153,7 @@ final class WatchHub {
     private final class Broadcast implements UpstreamWatch.Listener {
         private final Range range;
         private final Set<Watcher> receivers = new LinkedHashSet<>();
+        private final Fragments fragments = new Fragments(memory);
         private Caller caller;
 
         /** The first revision that has not been delivered; 0 until the members have chosen the start revision. */
@@ -187,11 +196,13 @@ final class WatchHub {
         }
 
         void open() {
+            fragments.clear();
             WatchCreateRequest.Builder create = WatchCreateRequest.newBuilder()
                     .setKey(range.key())
                     .setRangeEnd(range.end())
                     .setStartRevision(next)
                     .setProgressNotify(true)
+                    .setFragment(true)
                     .setPrevKv(true);
             if (namespace != null) {
                 create.setKey(namespace.inside(range.key())).setRangeEnd(namespace.endInside(range.end()));
@@ -203,6 +214,7 @@ final class WatchHub {
 
         void end() {
             ended = true;
+            fragments.clear();
             List<Broadcast> same = broadcasts.get(range);
             if (same != null) {
                 same.remove(this);
@@ -229,7 +241,7 @@ final class WatchHub {
                 } else if (response.getEventsCount() == 0) {
                     progress(response.getHeader());
                 } else {
-                    events(response);
+                    fragment(from, response);
                 }
                 if (!ended) {
                     merge();
@@ -260,9 +272,42 @@ final class WatchHub {
             }
         }
 
-        private void events(WatchResponse response) {
+        private void fragment(UpstreamWatch from, WatchResponse response) {
             header = response.getHeader();
-            List<Event> events = response.getEventsList();
+            Fragments.Outcome outcome = fragments.add(response);
+            if (outcome instanceof Fragments.Revisions complete) {
+                if (!complete.withPrevious()) {
+                    long stripped = complete.events().get(0).getKv().getModRevision();
+                    endTooLarge(
+                            response.getHeader(),
+                            watcher -> watcher.request().getPrevKv() && watcher.next() <= stripped);
+                }
+                if (!ended && !complete.events().isEmpty()) {
+                    events(response.getHeader(), complete.events());
+                }
+            } else if (outcome == Fragments.Overflow.TOO_LARGE) {
+                endTooLarge(response.getHeader(), watcher -> true);
+            } else {
+                watch = null;
+                from.cancel();
+                loop.schedule(this::openAgain, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
+
+        /** Ends the watchers that need a revision which the proxy cannot hold, and tells them why. */
+        private void endTooLarge(ResponseHeader at, Predicate<Watcher> affected) {
+            WatchResponse end = WatchResponse.newBuilder()
+                    .setHeader(at)
+                    .setCancelReason(EtcdError.RESPONSE_TOO_LARGE.message())
+                    .build();
+            for (Watcher watcher : receivers.stream().filter(affected).toList()) {
+                remove(watcher);
+                watcher.sendCanceled(end);
+            }
+        }
+
+        private void events(ResponseHeader at, List<Event> received) {
+            List<Event> events = received;
             if (namespace != null) {
                 events = events.stream().map(namespace::outside).toList();
             }
@@ -273,7 +318,7 @@ final class WatchHub {
             metrics.eventsCoalescingTotal.add(Math.max(0, receivers.size() - 1));
             List<Watcher> lagging = new ArrayList<>();
             for (Watcher watcher : receivers) {
-                if (!watcher.send(response.getHeader(), events, bare)) {
+                if (!watcher.send(at, events, bare)) {
                     lagging.add(watcher);
                 }
             }

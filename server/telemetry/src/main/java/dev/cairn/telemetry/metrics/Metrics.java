@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,8 @@ public final class Metrics {
 
     /** Held while the series are added that only scrapes need. */
     private final Object loading = new Object();
+
+    private final AtomicReference<@Nullable CompletableFuture<String>> nextScrape = new AtomicReference<>();
 
     private volatile boolean loaded;
 
@@ -85,11 +89,28 @@ public final class Metrics {
         return registry.declared();
     }
 
-    /** As {@link #render}, without blocking: the first scrape loads Micrometer, and does so on the executor. */
-    public CompletionStage<String> scrape(Executor loader) {
-        return loaded
-                ? CompletableFuture.completedFuture(render())
-                : CompletableFuture.supplyAsync(this::render, loader);
+    /**
+     * As {@link #render}, on the executor: a rendering takes milliseconds, and the first one loads Micrometer. Scrapes
+     * that arrive before a rendering begins share it, so that at most one is queued, and none gets older values.
+     */
+    public CompletionStage<String> scrape(Executor renderer) {
+        CompletableFuture<String> own = new CompletableFuture<>();
+        CompletableFuture<String> queued = nextScrape.compareAndExchange(null, own);
+        if (queued != null) {
+            return queued.whenComplete((text, failure) -> scrapesServed.increment());
+        }
+        try {
+            return own.completeAsync(
+                    () -> {
+                        nextScrape.set(null);
+                        return render();
+                    },
+                    renderer);
+        } catch (RejectedExecutionException e) {
+            nextScrape.set(null);
+            own.completeExceptionally(e);
+            return own;
+        }
     }
 
     private void load() {

@@ -186,14 +186,19 @@ class MetricsTest {
     }
 
     @Test
-    void shouldLoadRuntimeMetricsInTheBackground() {
+    void shouldRenderInTheBackgroundOnceForAllScrapesThatWait() {
         Metrics metrics = new Metrics();
         List<Runnable> tasks = new ArrayList<>();
         CompletionStage<String> first = metrics.scrape(tasks::add);
+        CompletionStage<String> second = metrics.scrape(tasks::add);
         assertThat(first).isNotDone();
+        assertThat(tasks).hasSize(1);
         tasks.get(0).run();
         assertThat(first).isCompleted();
-        assertThat(metrics.scrape(tasks::add)).isCompleted();
+        assertThat(second).isCompleted();
+        assertThat(metrics.scrape(tasks::add))
+                .as("a later scrape gets later values")
+                .isNotDone();
         // Micrometer refers weakly to the sources of its meters.
         System.gc();
         assertThat(metrics.render())

@@ -55,7 +55,8 @@ public final class EventLoops implements AutoCloseable {
         this.threads = threads;
         this.group = group;
         this.epoll = epoll;
-        this.handshakes = threads.newPool("etcd-tls", 1, HANDSHAKE_TASKS_MAX);
+        this.handshakes = threads.newPool(
+                "etcd-tls", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), HANDSHAKE_TASKS_MAX);
         this.lookups = threads.newPool("etcd-names", LOOKUP_THREADS, LOOKUPS_MAX);
     }
 

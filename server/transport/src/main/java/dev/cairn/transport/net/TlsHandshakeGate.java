@@ -14,8 +14,11 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Meanwhile nothing is read, except bytes that arrive before reading is switched off.
  */
 final class TlsHandshakeGate extends GatedDecoder {
-    /** The same as etcd's: a connection whose handshake takes longer is closed. */
+    /**
+     * The same as etcd's: a connection whose handshake takes longer is closed. The time that a handshake waits for this
+     * member's computation does not count, so that a crowd of new connections is served late instead of not at all.
+     */
     private static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(10);
 
     /**
@@ -50,6 +56,12 @@ final class TlsHandshakeGate extends GatedDecoder {
     private final ChannelHandler next;
     private @Nullable SSLEngine prepared;
     private long begunNanos;
+    private boolean expired;
+
+    /** The time that finished tasks of the handshake took, with their time in the queue. */
+    private final AtomicLong computingNanos = new AtomicLong();
+
+    private final AtomicInteger tasksInProgress = new AtomicInteger();
 
     /** @param next handles the decrypted bytes */
     TlsHandshakeGate(ServingGate gate, Listener listener, ChannelHandler next) {
@@ -92,8 +104,9 @@ final class TlsHandshakeGate extends GatedDecoder {
 
     @Override
     void expire(ChannelHandlerContext ctx) {
+        expired = true;
         refusals.log(ctx.channel(), null, "handshake timed out after " + HANDSHAKE_LIMIT.toMillis() + "ms");
-        ctx.close();
+        ctx.channel().close();
     }
 
     @Override
@@ -109,16 +122,41 @@ final class TlsHandshakeGate extends GatedDecoder {
             case UNKNOWN -> {
                 // Wait for more bytes.
             }
-            case USUAL -> install(ctx, engine, handshakes);
+            case USUAL -> install(ctx, engine, task -> compute(task));
             case ODD ->
                 install(
                         ctx,
                         engine,
-                        task -> handshakes.execute(() -> {
+                        task -> compute(() -> {
                             ServerName.hideOdd(engine);
                             task.run();
                         }));
         }
+    }
+
+    private void compute(Runnable task) {
+        long queuedNanos = System.nanoTime();
+        tasksInProgress.incrementAndGet();
+        handshakes.execute(() -> {
+            try {
+                task.run();
+            } finally {
+                computingNanos.addAndGet(System.nanoTime() - queuedNanos);
+                tasksInProgress.decrementAndGet();
+            }
+        });
+    }
+
+    /** Closes the connection if the client has used up its time, or else checks again when it may have. */
+    private void enforceLimit(ChannelHandlerContext ctx, SslHandler tls) {
+        long limit = HANDSHAKE_LIMIT.toNanos();
+        long left = tasksInProgress.get() > 0 ? limit : limit + computingNanos.get() - (System.nanoTime() - begunNanos);
+        if (left <= 0) {
+            expire(ctx);
+            return;
+        }
+        Future<?> check = ctx.executor().schedule(() -> enforceLimit(ctx, tls), left, TimeUnit.NANOSECONDS);
+        tls.handshakeFuture().addListener(done -> check.cancel(false));
     }
 
     /** @param tasks runs the delegated tasks of the engine */
@@ -136,10 +174,10 @@ final class TlsHandshakeGate extends GatedDecoder {
                 }
             }
         };
-        long gone = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos);
-        tls.setHandshakeTimeoutMillis(Math.max(1, HANDSHAKE_LIMIT.toMillis() - gone));
+        tls.setHandshakeTimeoutMillis(0);
+        enforceLimit(ctx, tls);
         tls.handshakeFuture().addListener(done -> {
-            if (!done.isSuccess()) {
+            if (!done.isSuccess() && !expired) {
                 rejected(ctx, engine, done.cause());
             }
         });
