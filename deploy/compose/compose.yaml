@@ -29,6 +29,8 @@ x-cluster: &cluster
   ETCD_INITIAL_CLUSTER: infra1=http://infra1:2380,infra2=http://infra2:2380,infra3=http://infra3:2380
   ETCD_INITIAL_CLUSTER_TOKEN: etcd-cluster-1
   ETCD_AUTO_REPAIR: "true"
+  # A container never starts without its named volume, so an empty directory is a new volume.
+  ETCD_REPAIR_EMPTY_DATA_DIR: "true"
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:

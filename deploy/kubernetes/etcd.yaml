@@ -131,6 +131,8 @@ spec:
             - --max-learners=4
             # A member whose volume is damaged or new has itself replaced: docs/recovery.md.
             - --auto-repair
+            # A pod never starts without its claim, so an empty directory is a new volume.
+            - --repair-empty-data-dir
           env:
             # Without the config map, the state is "new".
             - name: ETCD_INITIAL_CLUSTER_STATE

@@ -9,9 +9,12 @@ import dev.cairn.auth.AuthError;
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthInfo;
 import java.security.Key;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.text.ParseException;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.TreeMap;
 import javax.crypto.spec.SecretKeySpec;
@@ -38,6 +41,7 @@ public final class JwtTokens {
     private final JWSHeader header;
     private final JcaSignature signature;
     private final boolean canSign;
+    private final Key verifyingKey;
     private final long ttlSeconds;
 
     private JwtTokens(JwtAlgorithm algorithm, @Nullable Key signingKey, Key verifyingKey, long ttlSeconds) {
@@ -48,6 +52,7 @@ public final class JwtTokens {
         this.header = header(algorithm);
         this.signature = new JcaSignature(algorithm, signingKey, verifyingKey);
         this.canSign = signingKey != null;
+        this.verifyingKey = verifyingKey;
         this.ttlSeconds = ttlSeconds;
     }
 
@@ -96,6 +101,19 @@ public final class JwtTokens {
                     "key for " + algorithm.joseName() + ": " + given + " (expected: " + expected + ")");
         }
         return new JwtTokens(algorithm, privateKey, publicKey, ttlSeconds);
+    }
+
+    /**
+     * The algorithm, and two bytes of a digest of the key. They tell keys apart, but are too few to confirm a guess of a
+     * secret.
+     */
+    public String fingerprint() {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(verifyingKey.getEncoded());
+            return algorithm.joseName() + " " + HexFormat.of().formatHex(digest, 0, 2);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /**

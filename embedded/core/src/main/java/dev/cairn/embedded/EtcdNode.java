@@ -296,9 +296,17 @@ public final class EtcdNode implements AutoCloseable {
             return option("auto-compaction-retention", GoDuration.format(retention));
         }
 
-        /** Lets a member whose directory is damaged or empty replace itself, with the data of the others. */
+        /** Lets a member whose directory is damaged replace itself, with the data of the others. */
         public Builder autoRepair(boolean enabled) {
             return option("auto-repair", Boolean.toString(enabled));
+        }
+
+        /**
+         * With {@link #autoRepair}, lets a member whose directory is empty replace itself too. Use it only if the
+         * application cannot start without its volume, as with a volume claim in Kubernetes.
+         */
+        public Builder repairEmptyDataDir(boolean enabled) {
+            return option("repair-empty-data-dir", Boolean.toString(enabled));
         }
 
         /** Lets a learner serve all calls of its clients, so that an instance has the data without voting. */

@@ -210,7 +210,7 @@ class NodeTest {
         nodes.get(2).close();
         Directories.deleteTree(directory.resolve("c"));
 
-        EtcdNode emptied = start(node("c").cluster(peers).autoRepair(true));
+        EtcdNode emptied = start(node("c").cluster(peers).autoRepair(true).repairEmptyDataDir(true));
         emptied.ready().get();
         assertThat(emptied.client().withTimeout(Duration.ofMinutes(1)).get("k")).isPresent();
         assertThat(emptied.members())

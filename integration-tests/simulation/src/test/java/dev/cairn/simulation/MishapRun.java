@@ -2,6 +2,7 @@ package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
+import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
@@ -13,10 +14,11 @@ import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.simulation.plan.Mishap;
 import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.telemetry.metrics.RepairMetrics;
 import dev.cairn.testing.history.Request;
 import dev.cairn.virtual.VirtualClock;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -29,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * A cluster that meets two {@link Mishap}s. {@link #compare} runs the same history with and without {@code
  * --auto-repair}, and checks that the flag costs neither data nor availability.
  *
- * <p>The mishaps break Raft's assumptions, so its invariants are not checked here. Processes that end are restarted.
+ * <p>Raft's invariants are checked too, unless a mishap breaks its assumptions. As the manual demands, {@code
+ * --repair-empty-data-dir} is set only if no volume can be missing. Processes that end are restarted.
  */
 final class MishapRun {
     private static final long SECOND = 1_000_000_000L;
@@ -52,13 +55,20 @@ final class MishapRun {
     private final List<Mishap> mishaps;
     private final List<SimMember> machines = new ArrayList<>();
     private final List<Member> founders = new ArrayList<>();
+
+    /** In place of a second mishap, nobody can dial the peer URL of the machine that finds damage. */
+    private final List<SimMember> undialled;
+
     private int outageSeconds;
 
-    /** How many different lists of members the running processes have at the end. */
+    /** How many different lists of members the serving voters of one founding have at the end. */
     private long memberships;
 
-    /** Whether a mishap has come between the removal of a voter and the promotion of its successor. */
+    /** Whether a mishap has come while a voter was under repair, and so had no vote. */
     private boolean interrupted;
+
+    /** Whether the second mishap has met a cluster that had repaired the first one. */
+    private boolean healed;
 
     /**
      * @param kept whether the files in place on any machine have the acknowledged value
@@ -75,10 +85,15 @@ final class MishapRun {
      */
     static Outcome compare(long seed, PlantedBug bug) {
         MishapRun repairing = new MishapRun(seed, 0, true, bug);
-        Outcome with = repairing.run();
-        RepairMetrics steps = repairing.world.metrics().repair;
-        if (steps.begun.value() + steps.postponed.value() == 0) {
-            // No member has asked for a repair, so this is one more run without the flag.
+        Outcome with = repairing.run(repairing.mishaps);
+
+        if (repairing.memberships > 1 && repairing.everReplaced()) {
+            throw new AssertionError("the voters end with different memberships, seed " + seed + ": " + with + "\n"
+                    + repairing.scheduler.trace());
+        }
+        if (!repairing.world.network().hasCarriedCalls()
+                && repairing.machines.stream().noneMatch(SimMember::hasPausedForRepair)) {
+            // No machine has stopped and no peer was asked, so this is one more run without the flag.
             return with;
         }
         Outcome without = new Outcome(with.mishaps(), true, repairing.machines.size(), 0, 0);
@@ -88,32 +103,31 @@ final class MishapRun {
                         + ": " + with + ", but without: " + without.kept() + ", " + without.serving() + ", "
                         + without.outageSeconds() + "\n" + repairing.scheduler.trace());
             }
-            without = new MishapRun(seed, schedule, false, PlantedBug.NONE).run();
+            MishapRun plain = new MishapRun(seed, schedule, false, PlantedBug.NONE);
+            // A cluster that has healed must be as good as one that was never harmed. The two can be worse off than a
+            // harmed one: a running member refuses restored peers, while a lost one cannot.
+            without = plain.run(repairing.healed && schedule % 2 == 1 ? plain.later() : plain.mishaps);
         }
         return with;
     }
 
     /** In what this run has ended worse than another; null if in nothing. */
     private @Nullable String worse(Outcome with, Outcome without) {
-        // The known exceptions to the rule: a voter under repair has no vote, and to mount a volume over a repaired
-        // directory is to lose a voter's disk. Together with another fault, each can cost the quorum.
-        boolean displaced = interrupted || machines.stream().anyMatch(SimMember::hasDisplacedARepair);
-        // A forgotten member keeps restored ones from founding a cluster, as it should. So does one that was repaired.
-        boolean restored = has(Mishap.Kind.RESTORE_FORGETS_ONE);
-        // An older copy that is not detected loses committed entries. Without the flag, these runs commit none that
-        // matter; with it, the voters can end with different memberships.
-        boolean diverged = displaced && has(Mishap.Kind.OLDER_COPY) && memberships > 1;
-        // A twin that waits at another's address sends nothing, so only races decide the outage.
-        boolean idleTwin = has(Mishap.Kind.TWIN) && !world.network().hasCarriedCalls();
         if (without.kept() && !with.kept()) {
             return "less data";
         }
-        long refused = machines.stream().filter(SimMember::awaitsOperator).count();
-        if (with.serving() + refused < without.serving() && (!displaced || with.serving() > 0) && !diverged) {
+        if (interrupted) {
+            // The one exception to the rule: a voter under repair has no vote, so a second fault can cost the quorum.
+            return with.serving() > 0 && with.serving() < without.serving() ? "fewer members serve" : null;
+        }
+        if (with.serving() < without.serving()) {
             return "fewer members serve";
         }
-        boolean longer = with.outageSeconds() - without.outageSeconds() > OUTAGE_SECONDS_MORE;
-        return longer && !displaced && !idleTwin && !(restored && everReplaced()) ? "a longer outage" : null;
+        return with.outageSeconds() - without.outageSeconds() > OUTAGE_SECONDS_MORE ? "a longer outage" : null;
+    }
+
+    private List<Mishap> later() {
+        return List.of(Collections.max(mishaps, Comparator.comparingInt(Mishap::atSeconds)));
     }
 
     private boolean has(Mishap.Kind kind) {
@@ -129,7 +143,10 @@ final class MishapRun {
         scheduler = new SimScheduler(seed + schedule, () -> {});
         SplittableRandom plan = new SplittableRandom(seed);
         Losses losses = new Losses(plan.nextInt(5) == 0 ? 5 : 3, false, false, true);
-        mishaps = List.of(Mishap.draw(plan, losses.voters()), Mishap.draw(plan, losses.voters()));
+        Mishap first = Mishap.draw(plan, losses.voters());
+        Mishap second = Mishap.draw(plan, losses.voters());
+        boolean blocked = first.kind() == Mishap.Kind.LATENT_DAMAGE && second.lastsSeconds() % 4 == 0;
+        mishaps = blocked ? List.of(first) : List.of(first, second);
         options = Options.forMishaps(plan, losses);
         for (int i = 1; i <= losses.voters(); i++) {
             founders.add(Simulation.member("m" + i, false));
@@ -155,8 +172,18 @@ final class MishapRun {
                         .findFirst()
                         .orElseThrow(),
                 () -> true,
-                false);
+                true,
+                keepsRaftsAssumptions());
         founders.forEach(founder -> machines.add(machine(founder, founder.name())));
+        undialled = blocked
+                ? List.of(machines.get(first.machines().get(first.machines().size() - 1)))
+                : List.of();
+    }
+
+    /** Two lost disks can be a quorum, which founds another cluster. */
+    private boolean keepsRaftsAssumptions() {
+        return mishaps.stream().allMatch(mishap -> mishap.kind().keepsRaftsAssumptions())
+                && !mishaps.stream().allMatch(mishap -> mishap.kind() == Mishap.Kind.DISK_LOST);
     }
 
     private SimMember machine(Member member, String name) {
@@ -164,13 +191,15 @@ final class MishapRun {
                 world,
                 clusterId,
                 member,
-                options.config(Options.repairFlags(repairs, name, member, founders), scheduler.random()),
+                options.config(
+                        Options.repairFlags(repairs, !has(Mishap.Kind.VOLUMES_MISSING), name, member, founders),
+                        scheduler.random()),
                 new VirtualClock(scheduler::now, 1, 0),
                 scheduler.random().split(),
                 () -> 1_000_000);
     }
 
-    private Outcome run() {
+    private Outcome run(List<Mishap> occurring) {
         machines.forEach(SimMember::start);
         await(() -> machines.stream().allMatch(SimMember::serves));
         scheduler.runUntil(scheduler.now() + 4 * SECOND);
@@ -186,26 +215,36 @@ final class MishapRun {
                     .allMatch(machine ->
                             process(machine).status.leader() == founders.get(0).id());
         });
-        scheduler.runUntil(scheduler.now() + SECOND);
-        mishaps.forEach(mishap -> plan(mishap, older));
+        // Longer than any flush interval, so that a backup of a volume has the last write.
+        scheduler.runUntil(scheduler.now() + 3 * SECOND);
+        undialled.forEach(SimMember::blockDials);
+        occurring.forEach(mishap -> plan(mishap, older));
         Set<SimMember> serving = Set.of();
         for (int second = 0; second < SECONDS; second++) {
             serving = readForASecond();
             outageSeconds += serving.isEmpty() ? 1 : 0;
         }
-        memberships = machines.stream()
-                .map(SimMember::process)
-                .filter(Objects::nonNull)
-                .map(process -> process.cluster.view().members().stream()
-                        .map(Member::id)
-                        .toList())
-                .distinct()
-                .count();
+        memberships = memberships();
         long replaced = machines.stream()
                 .filter(machine -> machine.id() != machine.address())
                 .count();
         boolean kept = machines.stream().anyMatch(machine -> machine.inspect(MishapRun::isRight));
         return new Outcome(mishaps, kept, serving.size(), outageSeconds, replaced);
+    }
+
+    private long memberships() {
+        List<SimMember> voters = machines.stream().filter(SimMember::isWhole).toList();
+        return voters.stream()
+                .mapToLong(one -> voters.stream()
+                        .filter(other -> !DirectoryIds.conflict(
+                                process(one).directoryIds(), process(other).directoryIds()))
+                        .map(other -> process(other).cluster.view().members().stream()
+                                .map(Member::id)
+                                .toList())
+                        .distinct()
+                        .count())
+                .max()
+                .orElse(0);
     }
 
     private void plan(Mishap mishap, List<SimStorage> older) {
@@ -260,6 +299,7 @@ final class MishapRun {
             interrupted |= machines.subList(0, founders.size()).stream()
                     .anyMatch(machine -> world.invariants().isRemoved(machine.id())
                             || (machine.id() != machine.address() && !machine.isWhole()));
+            healed |= !interrupted && everReplaced() && mishap.equals(later().get(0));
             event.run();
         });
     }

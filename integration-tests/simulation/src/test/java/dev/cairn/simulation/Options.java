@@ -156,9 +156,11 @@ record Options(
     }
 
     /** The flags with which a member finds its peers when it has lost its files. */
-    static List<String> repairFlags(boolean repairs, String name, Member member, List<Member> founders) {
+    static List<String> repairFlags(
+            boolean repairs, boolean repairsEmpty, String name, Member member, List<Member> founders) {
         return List.of(
                 "--auto-repair=" + repairs,
+                "--repair-empty-data-dir=" + (repairs && repairsEmpty),
                 "--name=" + name,
                 "--replica=" + name.equals("replica"),
                 "--initial-advertise-peer-urls=" + member.peerUrls().get(0),

@@ -3,6 +3,7 @@ package dev.cairn.simulation;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.Refusal;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
@@ -189,7 +190,7 @@ enum PlantedBugs {
         ReplaceResponse onAnswer(ReplaceRequest request, ReplaceResponse answer) {
             MemberIdentity old = request.identity();
             return answer.kind() == ReplaceResponse.Kind.WAIT && old.memberId() != 0
-                    ? new ReplaceResponse(ReplaceResponse.Kind.JOIN, "", old, List.of(), "")
+                    ? new ReplaceResponse(ReplaceResponse.Kind.JOIN, Refusal.NONE, old, List.of(), "", false)
                     : answer;
         }
     }),
@@ -231,7 +232,8 @@ enum PlantedBugs {
 
         @Override
         ReplaceResponse onAnswer(ReplaceRequest request, ReplaceResponse answer) {
-            return new ReplaceResponse(answer.kind(), answer.reason(), answer.identity(), answer.members(), "");
+            return new ReplaceResponse(
+                    answer.kind(), answer.refusal(), answer.identity(), answer.members(), "", answer.idIsRemoved());
         }
     }),
 

@@ -74,7 +74,6 @@ import dev.cairn.virtual.PowerCutDisk;
 import dev.cairn.virtual.VirtualClock;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -120,6 +119,7 @@ final class SimMember implements SimNetwork.Host {
      * @param losses null in a run without them
      * @param machineAt finds a machine by its peer URL
      * @param calm whether the faults have ended
+     * @param mishaps whether the run is a {@link MishapRun}
      * @param checked whether the run stays within the assumptions of Raft, so that its invariants hold
      */
     record World(
@@ -136,6 +136,7 @@ final class SimMember implements SimNetwork.Host {
             @Nullable Losses losses,
             Function<String, SimMember> machineAt,
             BooleanSupplier calm,
+            boolean mishaps,
             boolean checked) {}
 
     /** The loops of a process, each of which has its own thread in the server. */
@@ -178,7 +179,8 @@ final class SimMember implements SimNetwork.Host {
     /** Whether the supervisor knows of damage that only a repair ends. */
     private boolean expectsRepair;
 
-    private boolean displacedARepair;
+    private boolean dialled = true;
+    private boolean hasPaused;
     private boolean restored;
 
     /** The directory IDs that are durable on the disk. */
@@ -369,12 +371,12 @@ final class SimMember implements SimNetwork.Host {
         RepairRecord record = storage.repairRecord();
         try {
             if (record.step() == RepairRecord.Step.ASKING && bug.decidesOnce()) {
-                throw new DamagedStoreException(record.reason());
+                throw new DamagedStoreException(record.reason().text());
             } else if (record.step() == RepairRecord.Step.JOINING) {
                 remembered = "";
                 run(storage.rejoin(config, limits.loops(), record, bug));
             } else {
-                if (!world.checked() && !storage.hasLog()) {
+                if (world.mishaps() && !storage.hasLog()) {
                     askPeers();
                 }
                 run(storage.open(config, limits.loops(), identity, founders(), bug));
@@ -404,7 +406,9 @@ final class SimMember implements SimNetwork.Host {
         boolean started = own != null && !own.clientUrls().isEmpty();
         boolean serves =
                 running.stream().anyMatch(member -> !member.clientUrls().isEmpty());
-        if (config.autoRepair() && (started || founds && serves && ownId != first.id())) {
+        if (config.autoRepair()
+                && config.repairEmptyDataDir()
+                && (started || founds && serves && ownId != first.id())) {
             throw new EmptiedDirectoryException(running);
         }
         // A twin does not get as far as the network.
@@ -465,7 +469,7 @@ final class SimMember implements SimNetwork.Host {
             replaceDisk(true);
             return;
         }
-        boolean expected = !world.checked()
+        boolean expected = world.mishaps()
                 && (failure instanceof StartException
                         || failure instanceof IllegalStateException
                         || Damage.runbookFor(failure) != Runbook.MEMBER_DOWN);
@@ -516,7 +520,7 @@ final class SimMember implements SimNetwork.Host {
     /** The member then founds the cluster again if it can and no peer answers, or joins under its current ID. */
     boolean empty() {
         replaceDisk(world.founders().contains(first)
-                && (!world.checked() || scheduler.random().nextBoolean()));
+                && (world.mishaps() || scheduler.random().nextBoolean()));
         return true;
     }
 
@@ -580,24 +584,34 @@ final class SimMember implements SimNetwork.Host {
 
     void mount(SimStorage volume) {
         crashFor(0);
-        displacedARepair |= world.invariants().isRemoved(first.id());
+
         storage = volume;
         disk = volume.disk();
     }
 
-    /** Whether an earlier volume has come back after its member was replaced. */
-    boolean hasDisplacedARepair() {
-        return displacedARepair;
+    /** From now on the machine takes no connections. Its own ones still carry Raft's messages, but no store. */
+    void blockDials() {
+        dialled = false;
     }
 
-    /** Whether that volume has never been accepted by a quorum, so that nothing proves that it may be replaced. */
-    boolean awaitsOperator() {
-        try {
-            return displacedARepair
-                    && storage.repairFiles(this, world).servedIds().isEmpty();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    /** Stands for the token of a process. A twin has another one than the machine at its address. */
+    String token() {
+        return (world.machineAt().apply(url()) == this ? "" : "twin of ") + url();
+    }
+
+    /** Whether this machine finds the process with this token at the URL. */
+    boolean reaches(String url, String process) {
+        SimMember other = world.machineAt().apply(url);
+        boolean connects = other == this || (other.dialled && network.connects(address(), other.address()));
+        return (connects && other.token().equals(process)) || bug.trustsAnyAddress();
+    }
+
+    void pausedForRepair() {
+        hasPaused = true;
+    }
+
+    boolean hasPausedForRepair() {
+        return hasPaused;
     }
 
     void mountLog(boolean mounted) {
@@ -703,7 +717,7 @@ final class SimMember implements SimNetwork.Host {
     @Override
     public boolean receiveSnapshot(Message message, byte[] database) {
         Process running = process;
-        return running != null && running.isAwake() && running.receiveSnapshot(message, database);
+        return dialled && running != null && running.isAwake() && running.receiveSnapshot(message, database);
     }
 
     @Override
@@ -975,6 +989,11 @@ final class SimMember implements SimNetwork.Host {
         }
 
         @Override
+        public void leadsTo(String url, String process, Consumer<Boolean> reply) {
+            reply.accept(reaches(url, process));
+        }
+
+        @Override
         public void audit(String call, String subject, String outcome) {
             scheduler.note(SimMember.this + " " + call + " " + subject + ": " + outcome);
         }
@@ -1147,7 +1166,8 @@ final class SimMember implements SimNetwork.Host {
                 if (replica && !member.learner()) {
                     throw new AssertionError("repair: the replica has become a voter");
                 }
-                if (!replica && member.learner() && ++repairs > 1) {
+                boolean isFounder = world.founders().stream().anyMatch(founder -> founder.hasAnyOf(member.peerUrls()));
+                if (isFounder && member.learner() && ++repairs > 1) {
                     throw new AssertionError("repair: two voters are repaired at once");
                 }
             }

@@ -67,6 +67,7 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
     @Override
     public Supervisor.Pause pause(boolean listens) {
         world.scheduler().note(machine + " waits for its repair");
+        machine.pausedForRepair();
         return new Supervisor.Pause(this, () -> {});
     }
 
@@ -76,8 +77,13 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
     }
 
     @Override
-    public void leadsHere(String url, Consumer<Boolean> reply) {
-        reply.accept(world.machineAt().apply(url) == machine || world.bug().trustsAnyAddress());
+    public String token() {
+        return machine.token();
+    }
+
+    @Override
+    public void leadsTo(String url, String process, Consumer<Boolean> reply) {
+        reply.accept(machine.reaches(url, process));
     }
 
     /** A request may be served after its sender has given up, or has ended. */
@@ -111,6 +117,6 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
     private static String text(@Nullable ReplaceResponse answer) {
         return answer == null
                 ? "nothing"
-                : answer.kind() + " " + Long.toHexString(answer.identity().memberId()) + " " + answer.reason();
+                : answer.kind() + " " + Long.toHexString(answer.identity().memberId()) + " " + answer.refusal();
     }
 }

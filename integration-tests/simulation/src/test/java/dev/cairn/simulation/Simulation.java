@@ -136,6 +136,7 @@ final class Simulation {
                 losses,
                 this::machineAt,
                 () -> calm,
+                false,
                 true);
         diskFaults = losses == null ? null : new DiskFaults(this, scheduler, losses);
         founders.forEach(this::newMember);
@@ -168,7 +169,8 @@ final class Simulation {
         VirtualClock clock = new VirtualClock(scheduler::now, rate, random.nextLong(1000 * SECOND));
         List<String> flags = world.losses() == null
                 ? List.of()
-                : Options.repairFlags(true, member.learner() ? "replica" : member.name(), member, world.founders());
+                : Options.repairFlags(
+                        true, true, member.learner() ? "replica" : member.name(), member, world.founders());
         SimMember machine = new SimMember(
                 world, clusterId, member, options.config(flags, own), clock, own, () -> syncNanos(member.id()));
         members.put(member.id(), machine);

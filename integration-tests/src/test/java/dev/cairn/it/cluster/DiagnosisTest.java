@@ -291,7 +291,12 @@ class DiagnosisTest {
     @Tag("long")
     @Tag("faults")
     void shouldNameAMemberUnderRepair() {
-        try (Group group = Group.found(directory, List.of("--auto-repair"), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.found(
+                directory,
+                List.of("--auto-repair", "--repair-empty-data-dir"),
+                Group.ours(),
+                Group.ours(),
+                Group.ours())) {
             group.makeLeader(0);
             ServerProcess emptied = group.member(2);
             emptied.kill();

@@ -2,6 +2,7 @@ package dev.cairn.it.cluster;
 
 import static dev.cairn.it.cluster.Group.LIMIT;
 import static dev.cairn.it.cluster.Group.ours;
+import static dev.cairn.it.cluster.Repairs.EMPTY_FLAG;
 import static dev.cairn.it.cluster.Repairs.FLAG;
 import static dev.cairn.it.cluster.Repairs.assertWhole;
 import static dev.cairn.it.cluster.Repairs.awaitLine;
@@ -35,7 +36,7 @@ class RepairFaultsTest {
 
     @Test
     void shouldResumeAfterACrashOfTheMemberAtEachStep() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             ServerProcess member = group.member(2);
             Repairs.damageLog(member);
@@ -66,7 +67,7 @@ class RepairFaultsTest {
 
     @Test
     void shouldResumeAfterACrashOfThePeerAtEachStep() throws IOException {
-        try (Group group = Group.foundWithFailPoints(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.foundWithFailPoints(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             ServerProcess member = group.member(2);
             Repairs.damageLog(member);
@@ -94,7 +95,7 @@ class RepairFaultsTest {
 
     @Test
     void shouldRepairTwoOfFiveOneAfterTheOther() {
-        List<String> flags = List.of(FLAG, "--max-learners=3", "--strict-reconfig-check=false");
+        List<String> flags = List.of(FLAG, EMPTY_FLAG, "--max-learners=3", "--strict-reconfig-check=false");
         try (Group group = Group.found(directory, flags, ours(), ours(), ours(), ours(), ours())) {
             Repairs.fill(group);
             for (int i : List.of(3, 4)) {
@@ -118,7 +119,7 @@ class RepairFaultsTest {
     /** Its flags give the ID of a founder, which the first repair has removed. No peer responds when it starts. */
     @Test
     void shouldRepairAgainAMemberThatHasFoundedTheClusterAnew() {
-        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             ServerProcess member = group.member(2);
             member.kill();
@@ -151,7 +152,9 @@ class RepairFaultsTest {
             ServerProcess member = group.member(2);
             member.kill();
 
-            member.withoutData().withFlags(group.flags(2, "existing", FLAG)).start();
+            member.withoutData()
+                    .withFlags(group.flags(2, "existing", FLAG, EMPTY_FLAG))
+                    .start();
 
             awaitVoter(member);
             assertThat(member.log()).contains("restored snapshot");
@@ -161,12 +164,12 @@ class RepairFaultsTest {
 
     @Test
     void shouldReplaceAReplicaByAReplica() {
-        try (Group group = Group.found(directory, List.of(FLAG), ours())) {
+        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
             group.client(0).put("marked", Repairs.VALUE, 0);
             int number = group.prepare(ours());
             ServerProcess replica = group.member(number);
             group.changeUntilDone("member", "add", "m1", "--learner", "--peer-urls=" + replica.peerUrl());
-            replica.withFlags(group.flags(number, "existing", FLAG, "--replica"))
+            replica.withFlags(group.flags(number, "existing", FLAG, EMPTY_FLAG, "--replica"))
                     .start();
             assertThat(replica.log()).as("an added member").doesNotContain("repair: ");
             String oldId = group.id(number);
@@ -193,6 +196,7 @@ class RepairFaultsTest {
         }
         List<String> flags = List.of(
                 FLAG,
+                EMPTY_FLAG,
                 "--peer-cert-file=" + directory.resolve("crt"),
                 "--peer-key-file=" + directory.resolve("key"),
                 "--peer-trusted-ca-file=" + directory.resolve("ca.crt"));

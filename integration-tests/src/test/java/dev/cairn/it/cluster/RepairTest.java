@@ -3,6 +3,7 @@ package dev.cairn.it.cluster;
 import static dev.cairn.it.cluster.Group.LIMIT;
 import static dev.cairn.it.cluster.Group.ours;
 import static dev.cairn.it.cluster.Group.real;
+import static dev.cairn.it.cluster.Repairs.EMPTY_FLAG;
 import static dev.cairn.it.cluster.Repairs.FLAG;
 import static dev.cairn.it.cluster.Repairs.VALUE;
 import static dev.cairn.it.cluster.Repairs.assertWhole;
@@ -39,7 +40,7 @@ class RepairTest {
 
     @Test
     void shouldRepairARunningLeaderAndAnEmptiedMemberInTheirProcesses() {
-        try (Group group = Group.unstarted(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.unstarted(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             // The second founder meets a member without a quorum, and the third one a cluster that serves.
             CompletableFuture<Void> first = CompletableFuture.runAsync(() -> group.start(0));
             await().atMost(LIMIT)
@@ -97,7 +98,7 @@ class RepairTest {
             group.ctl(0, "auth", "enable").success();
 
             Repairs.damageLog(group.member(2));
-            group.member(2).withFlags(group.flags(2, "new", FLAG)).start();
+            group.member(2).withFlags(group.flags(2, "new", FLAG, EMPTY_FLAG)).start();
             awaitVoter(group.member(2));
 
             String root = "--user=root:secret";
@@ -115,7 +116,7 @@ class RepairTest {
         try (Group group = Group.unstarted(directory, List.of(), ours(), ours(), ours())) {
             for (int i = 0; i < group.size(); i++) {
                 String audit = "--audit-log=" + directory.resolve("audit" + i);
-                group.member(i).withFlags(group.flags(i, "new", FLAG, audit, "--bcrypt-cost=4"));
+                group.member(i).withFlags(group.flags(i, "new", FLAG, EMPTY_FLAG, audit, "--bcrypt-cost=4"));
             }
             group.start(0, 1, 2);
             Repairs.fill(group);
@@ -145,7 +146,7 @@ class RepairTest {
     @Tag("long")
     @Tag("faults")
     void shouldReplaceAnOlderCopyAndAVolumeThatReturnsAfterItsRepair() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             group.makeLeader(0);
             ServerProcess member = group.member(2);
             Path ids = member.dataDirectory().resolve("member/wal/directory-ids");
@@ -182,7 +183,7 @@ class RepairTest {
 
     @Test
     void shouldKeepItsFilesWithoutAQuorumAndStayOutAfterItsRemoval() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             String id = group.id(2);
             ServerProcess damaged = group.member(2);
@@ -190,7 +191,7 @@ class RepairTest {
             group.member(1).kill();
 
             String pages = "http://127.0.0.1:" + Ports.next();
-            damaged.withFlags(group.flags(2, "new", FLAG, "--listen-metrics-urls=" + pages));
+            damaged.withFlags(group.flags(2, "new", FLAG, EMPTY_FLAG, "--listen-metrics-urls=" + pages));
             CompletableFuture<String> end = CompletableFuture.supplyAsync(() -> damaged.tryStart(LIMIT));
             awaitLine(damaged, "quorum without this member");
             assertThat(Http.request(damaged, "GET", pages + "/livez", "")).startsWith("200");
@@ -214,8 +215,32 @@ class RepairTest {
     }
 
     @Test
+    void shouldLeaveAMissingVolumeAndAMemberThatNoStoreCouldReach() throws IOException {
+        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+            Repairs.fill(group);
+            group.makeLeader(0);
+            List<String> before = Repairs.members(group, 0);
+            ServerProcess member = group.member(2);
+            member.terminate(LIMIT);
+            Path volume = Files.move(member.dataDirectory(), directory.resolve("volume"));
+
+            assertThat(member.withFlags(group.flags(2, "existing", FLAG)).tryStart(LIMIT))
+                    .endsWith("exit code 1");
+            assertThat(member.logTail()).contains("its volume may not be mounted");
+
+            Files.move(volume, member.withoutData().dataDirectory(), StandardCopyOption.REPLACE_EXISTING);
+            String elsewhere = "--listen-peer-urls=http://127.0.0.1:" + Ports.next();
+            member.withFlags(group.flags(2, "existing", FLAG, elsewhere, "--scrub-interval=1s"))
+                    .start();
+            assertThat(Repairs.damage(member, "lmdb")).isTrue();
+            awaitLine(member, "the peer cannot dial " + member.peerUrl());
+            assertThat(Repairs.members(group, 0)).isEqualTo(before);
+        }
+    }
+
+    @Test
     void shouldLeaveTheOnlyMemberAlone() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG), ours())) {
+        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
             ServerProcess member = group.member(0);
             group.client(0).put("marked", VALUE, 0);
             group.client(0).put("later", "v".repeat(5000), 0);

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 /** Damages members, and waits for their repair. Stateless. */
 final class Repairs {
     static final String FLAG = "--auto-repair";
+    static final String EMPTY_FLAG = "--repair-empty-data-dir";
 
     /** Short enough to be stored without compression. */
     static final String VALUE = "find-this-value";

@@ -87,6 +87,7 @@ final class Members implements AutoCloseable {
                     "--backup-retention=2",
                     "--backup-archive",
                     "--auto-repair",
+                    "--repair-empty-data-dir",
                     "--scrub-interval=5s",
                     "--compact-hash-check-time=5s");
             connect(i);

@@ -551,7 +551,13 @@ final class Options {
             "auto-repair",
             "false",
             Section.OPERATIONS,
-            "Have this member replaced by its peers if its data directory is damaged or empty.");
+            "Have this member replaced by its peers if its data directory is damaged.");
+    static final Option<Boolean> REPAIR_EMPTY_DATA_DIR = bool(
+            "repair-empty-data-dir",
+            "false",
+            Section.OPERATIONS,
+            "With --auto-repair, take an empty data directory for a lost disk. Set it only if the member cannot start"
+                    + " without its volume.");
     static final Option<Boolean> ALLOW_REPLACEMENTS = bool(
             "allow-replacements",
             "true",

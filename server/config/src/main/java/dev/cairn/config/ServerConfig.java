@@ -418,6 +418,10 @@ public final class ServerConfig {
         return values.get(Options.AUTO_REPAIR);
     }
 
+    public boolean repairEmptyDataDir() {
+        return values.get(Options.REPAIR_EMPTY_DATA_DIR);
+    }
+
     public boolean allowReplacements() {
         return values.get(Options.ALLOW_REPLACEMENTS);
     }

@@ -71,6 +71,10 @@ public final class RequestMemory {
         return bytes > USUAL_BODY_BYTES ? 3 * bytes : bytes;
     }
 
+    public long bytesMax() {
+        return budget.bytesMax();
+    }
+
     /** The bytes that all connections hold now. */
     public long bytesTaken() {
         return budget.bytesTaken();

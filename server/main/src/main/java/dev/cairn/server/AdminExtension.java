@@ -8,6 +8,7 @@ import dev.cairn.admin.diagnosis.DiagnosisText;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
 import dev.cairn.admin.diagnosis.SelfObserver;
 import dev.cairn.admin.diagnosis.Timeline;
+import dev.cairn.admin.diagnosis.Trends;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
 import dev.cairn.config.Release;
@@ -102,9 +103,13 @@ final class AdminExtension implements Extension {
         QueueMetrics queues = new QueueMetrics(metrics.cairn);
         queues.register("etcd-browse", pages);
         queues.register("etcd-usage", scans);
+        queues.registerBudget(
+                "users",
+                () -> core.accessControl().users().snapshot().heapBytes(),
+                core.accessControl().bytesMax());
         observer = new SelfObserver(config, core, metrics, stall, peers.traffic()::handOvers);
         timeline = observer.timeline();
-        host = new HostVitals(config, pages);
+        host = new HostVitals(config, observer.trends(), pages);
 
         monitor = new PrefixMonitor(store, config.accountingPrefixes(), access::isOn, metrics.prefixes, scans);
         reports = new PeerReports(replication.cluster(), peers.client(), this::reportWithParts);
@@ -182,7 +187,7 @@ final class AdminExtension implements Extension {
         duties.add(PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork));
         duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor));
         duties.add(PeriodicDuties.onlyEvery(AuditLog.REFUSAL_INTERVAL.toNanos(), nowNanos, audit::countRefusals));
-        duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(10), nowNanos, this::sampleHost));
+        duties.add(PeriodicDuties.onlyEvery(Trends.INTERVAL.toNanos(), nowNanos, this::sampleHost));
         return duties;
     }
 

@@ -10,7 +10,6 @@ import dev.cairn.backup.schedule.Timelines;
 import dev.cairn.cluster.bootstrap.Bootstrap;
 import dev.cairn.cluster.bootstrap.BootstrapServices;
 import dev.cairn.cluster.peer.PeerLinks;
-import dev.cairn.cluster.peer.PeerRepairs;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.lease.Lessor;
@@ -268,7 +267,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** The HTTP endpoints of the peer port. */
     HttpHandler peerContent() {
-        return PeerPortHandlers.of(core, services.promotion(), pools, extensions);
+        return PeerPortHandlers.of(core, services.promotion(), peers.repairs(), pools, extensions);
     }
 
     /** Completes when the member has published its attributes to the cluster and may serve clients. */
@@ -339,7 +338,7 @@ public final class EtcdServer implements AutoCloseable {
                 cluster(),
                 used,
                 store()::sizeInUse,
-                new PeerRepairs(peers.client()),
+                peers.repairs(),
                 scrub::damage,
                 ready,
                 removed,

@@ -4,6 +4,7 @@ import dev.cairn.cluster.peer.PeerPort;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.net.ClientPort;
@@ -82,7 +83,13 @@ public final class ListeningMember {
         member.complete(server);
         content.complete(server.clientContent());
         peerContent.complete(server.peerContent());
-        return new ListeningMember(config, peers, clients, host.loops(), content.join(), server);
+        ListeningMember started = new ListeningMember(config, peers, clients, host.loops(), content.join(), server);
+        new QueueMetrics(metrics.cairn)
+                .registerBudget(
+                        "connections",
+                        () -> started.clients.memory().bytesTaken(),
+                        clients.memory().bytesMax());
+        return started;
     }
 
     public EtcdServer server() {

@@ -20,7 +20,8 @@ import java.util.List;
 final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
-    static HttpHandler of(MemberCore core, Promotion promotion, WorkerPools pools, List<Extension> extensions) {
+    static HttpHandler of(
+            MemberCore core, Promotion promotion, PeerRepairs repairs, WorkerPools pools, List<Extension> extensions) {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();
@@ -36,7 +37,7 @@ final class PeerPortHandlers {
         Router router = new PeerHandlers(cluster, hashes, reads, promotion, pools.fullScans)
                 .router(forwarding, () -> versions(cluster));
         extensions.forEach(extension -> extension.addPeerRoutes(router));
-        PeerRepairs.addTo(router, core.replacements());
+        repairs.addTo(router, core.replacements());
         return router;
     }
 

@@ -24,6 +24,7 @@ import dev.cairn.storage.snapshot.OutgoingSnapshots;
 import dev.cairn.threads.ThreadOwner;
 import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -175,6 +176,11 @@ record ServerEnvironment(
     @Override
     public String directoryIds() {
         return peers.directories().introduction();
+    }
+
+    @Override
+    public void leadsTo(String url, String process, Consumer<Boolean> reply) {
+        peers.repairs().leadsTo(url, process, reply);
     }
 
     @Override

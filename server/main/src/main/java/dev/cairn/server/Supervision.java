@@ -122,7 +122,7 @@ public final class Supervision implements Supervisor.Host {
             PeerTls tls = PeerTls.of(config);
             PeerLinks links = new PeerLinks(config, loops, tls, PeerRoutes.DIRECT, metrics, () -> {});
             opened.push(links::close);
-            PeerRepairs transport = new PeerRepairs(links.client());
+            PeerRepairs transport = links.repairs();
             ClientPort metricsPort = ClientPort.bindMetrics(config, loops, metricsRoutes(loops));
             opened.push(() -> metricsPort.stop(Duration.ZERO));
             metricsPort.serveMetrics();

@@ -36,7 +36,14 @@ class QueueMetricsTest {
             "etcd-names");
 
     private static final List<String> WEIGHED = List.of(
-            "proposals", "large-proposals", "raft-messages", "log-appends", "leases", "watch-events", "store-overlay");
+            "proposals",
+            "large-proposals",
+            "raft-messages",
+            "log-appends",
+            "leases",
+            "users",
+            "watch-events",
+            "store-overlay");
 
     @Test
     void shouldShowSizeAndLimitOfEveryQueue(@TempDir Path directory) throws Exception {

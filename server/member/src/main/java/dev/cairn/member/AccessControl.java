@@ -86,6 +86,11 @@ public final class AccessControl {
         return new AuthMemory(proposer, users, bytesMax);
     }
 
+    /** The memory for users, roles and permissions. */
+    public long bytesMax() {
+        return bytesMax;
+    }
+
     /** For the calls of clients. */
     public Access access() {
         return access;

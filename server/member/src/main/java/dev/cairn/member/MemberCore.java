@@ -111,7 +111,7 @@ public final class MemberCore {
                 replication.control(),
                 replication.reads(),
                 replication.peers(),
-                stateMachine.alarms(),
+                stateMachine.alarms()::activeOf,
                 new RootProposer(replication.internalProposer(), users),
                 comparison(environment)::difference,
                 environment,

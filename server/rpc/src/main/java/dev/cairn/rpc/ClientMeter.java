@@ -13,6 +13,7 @@ import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -119,6 +120,8 @@ public final class ClientMeter {
         if (kind == Kind.WRITE && bytes >= CostlyCall.LARGE_BYTES) {
             String key = request instanceof PutRequest put ? " to " + KeyText.describe(put.getKey()) : "";
             client.made(CostlyCall.LARGE_WRITE, HumanBytes.text(bytes) + key);
+        } else if (request instanceof LeaseGrantRequest) {
+            client.askedForLease();
         } else if (request instanceof AuthenticateRequest login) {
             String name = login.getName();
             client.made(CostlyCall.LOGIN, "user " + name.substring(0, Math.min(name.length(), NAME_CHARS_MAX)));

@@ -29,7 +29,15 @@ public record Mishap(Kind kind, List<Integer> machines, List<Integer> mended, in
         /** The stores have a damaged record that no client reads. The scrub of the last one finds it. */
         LATENT_DAMAGE,
         /** One value in the leader's store is wrong, and has a valid checksum. */
-        LEADER_DIFFERS
+        LEADER_DIFFERS;
+
+        /** Whether every voter keeps what it has acknowledged, or else is kept out by its directory ID. */
+        public boolean keepsRaftsAssumptions() {
+            return switch (this) {
+                case LOGS_MISSING, DISK_LOST, TWIN, START_BEFORE_ADD, LATENT_DAMAGE -> true;
+                case VOLUMES_MISSING, OLDER_COPY, RESTORE_FORGETS_ONE, LEADER_DIFFERS -> false;
+            };
+        }
     }
 
     public static Mishap draw(SplittableRandom random, int voters) {

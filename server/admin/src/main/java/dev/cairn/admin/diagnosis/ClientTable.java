@@ -22,7 +22,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +66,7 @@ public final class ClientTable {
         SLOW,
         ERRORS,
         WATCHERS,
+        GRANTS,
         /** The highest start revision since a watcher last ended. */
         AWAITED_REVISION
     }
@@ -158,6 +161,10 @@ public final class ClientTable {
             errors.increment();
         }
 
+        public void askedForLease() {
+            add(Figure.GRANTS, 1);
+        }
+
         public void wasSlow() {
             add(Figure.SLOW, 1);
         }
@@ -188,6 +195,14 @@ public final class ClientTable {
 
         private String name() {
             return text(key.address()) + (user.isEmpty() ? "" : " as " + user);
+        }
+
+        /** A client that leaks often opens many connections, so those of one program on one host count together. */
+        private String host() {
+            String agent = Objects.requireNonNullElse(userAgent, "");
+            return text(key.address() instanceof InetSocketAddress socket ? socket.getAddress() : key.address())
+                    + (user.isEmpty() ? "" : " as " + user)
+                    + (agent.isEmpty() ? "" : " (" + agent + ")");
         }
 
         /** Call once for each {@link ClientTable#open}. */
@@ -276,6 +291,38 @@ public final class ClientTable {
                 }
             }
         }
+    }
+
+    /** The connection with the most open streams. */
+    Tally mostStreams() {
+        return most(
+                "streams on one connection",
+                client -> client.key.address() instanceof InetSocketAddress ? client.streams.get() : 0,
+                Client::name);
+    }
+
+    Tally mostWatchers() {
+        return most("watchers", client -> client.figures.get(Figure.WATCHERS.ordinal()), Client::host);
+    }
+
+    /** Counts the grants of the connections that are still listed, also for leases that have ended. */
+    Tally mostGrants() {
+        return most("recent lease grants", client -> client.figures.get(Figure.GRANTS.ordinal()), Client::host);
+    }
+
+    private Tally most(String text, ToLongFunction<Client> amount, Function<Client, String> holder) {
+        return rows.values().stream()
+                .filter(client -> amount.applyAsLong(client) > 0)
+                .collect(Collectors.groupingBy(holder, Collectors.summingLong(amount)))
+                .entrySet()
+                .stream()
+                .max(Map.Entry.comparingByValue())
+                .map(most -> Tally.newBuilder()
+                        .setText(text)
+                        .setCount(most.getValue())
+                        .setDetail(most.getKey())
+                        .build())
+                .orElse(Tally.getDefaultInstance());
     }
 
     /** The row for a call with one response. */

@@ -40,7 +40,8 @@ public final class Doctor {
      * @param usage the largest prefixes; empty if they are not known
      */
     public static Diagnosis diagnose(long asker, List<MemberOverview> rows, UsageResponse usage, Detail detail) {
-        // The rules never see what the caller must not, so no text of theirs can reveal it.
+        // The rules never see what the caller must not, so no text of theirs can reveal it. Only those that
+        // take the detail see settings.
         Examination cluster = new Examination(
                 asker, rows.stream().map(row -> visible(row, detail)).toList());
         boolean clientsSuffer = SymptomRules.clientsSuffer(cluster);
@@ -50,6 +51,8 @@ public final class Doctor {
                         NetworkRules.findings(cluster, clientsSuffer),
                         ResourceRules.findings(cluster, clientsSuffer),
                         LogRules.findings(cluster),
+                        SettingRules.findings(cluster, detail),
+                        BoundRules.findings(cluster, detail),
                         MemberRules.findings(cluster),
                         SpaceRules.findings(
                                 cluster, detail == Detail.ROOT ? usage : UsageResponse.getDefaultInstance()),
@@ -69,7 +72,11 @@ public final class Doctor {
                 .addAllFindings(Causes.related(sorted(findings)))
                 .addAllAlarms(Examination.vitals(cluster.newest()).getAlarmsList());
         for (MemberOverview member : cluster.members()) {
-            diagnosis.addMembers(detail == Detail.PUBLIC ? member.toBuilder().clearReport() : member.toBuilder());
+            MemberOverview.Builder shown = member.toBuilder();
+            if (member.getReport().hasVitals()) {
+                shown.getReportBuilder().getVitalsBuilder().clearSettings();
+            }
+            diagnosis.addMembers(detail == Detail.PUBLIC ? shown.clearReport() : shown);
         }
         return diagnosis.build();
     }
@@ -98,6 +105,8 @@ public final class Doctor {
             window.getCostlyCallsBuilderList().forEach(Tally.Builder::clearDetail);
         }
         vitals.getBusiestHostBuilder().clearDetail();
+        vitals.getResourcesBuilderList()
+                .forEach(resource -> resource.getHoldersBuilderList().forEach(Tally.Builder::clearDetail));
         vitals.getFutureWatchesBuilder().clearDetail();
         // The messages of libraries may contain anything.
         List<Tally> known =

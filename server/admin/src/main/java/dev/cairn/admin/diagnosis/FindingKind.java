@@ -22,6 +22,10 @@ public enum FindingKind {
             Runbook.NOSPACE,
             "Compact, delete what is not needed, or raise --quota-backend-bytes. The alarm clears itself when there is"
                     + " room again; if not, run etcdctl alarm disarm."),
+    FILES_DELETED(
+            Runbook.REPLACE_A_MEMBER,
+            "It still runs on its open files, and loses them when it stops. Take a snapshot now. Then put the directory"
+                    + " back if it was moved, or else replace the member."),
     MEMBER_DAMAGED(Runbook.DAMAGED_MEMBER, "Check its disk, then repair or replace the member."),
     FEW_DESCRIPTORS(Runbook.HEAVY_CLIENTS, "Find the client that leaks connections, or raise 'ulimit -n'."),
     FULL_DISK(Runbook.FULL_DISK, "Free space or enlarge the disk. A member stops when a write fails."),
@@ -31,6 +35,14 @@ public enum FindingKind {
     FAILING_TLS(
             Runbook.EXPIRED_CERTIFICATES,
             "Check the dates, names and authorities of the certificates on both sides, and the scheme of the URLs."),
+    WRONG_ADDRESS(
+            Runbook.ROLLING_UPGRADE,
+            "Correct --advertise-client-urls or the --listen flags, and restart the member. Change a peer URL with"
+                    + " etcdctl member update."),
+    DIFFERENT_SETTINGS(Runbook.ROLLING_UPGRADE, "Give all members the same value, and restart them one at a time."),
+    RUNNING_OUT(
+            Runbook.HEAVY_CLIENTS,
+            "Find the client that holds the most and does not release it. Otherwise raise the limit or the heap."),
     FOREIGN_PEER(Runbook.REPLACE_A_MEMBER, "Stop that process, or correct the peer URLs that lead it here."),
     NETWORK_CUT(Runbook.MEMBER_DOWN, "Check firewalls, routes, names, peer URLs and certificates between the two."),
     MEMBER_DOWN(Runbook.MEMBER_DOWN, "Read its log and start it. If its data is lost or damaged, replace it."),
@@ -87,6 +99,8 @@ public enum FindingKind {
             Runbook.STALE_BACKUPS,
             "These revisions cannot be restored. Give --backup-dir more room or a faster volume."),
     NO_COMPACTION(Runbook.NO_COMPACTION, "Set --auto-compaction-retention, or let a client compact regularly."),
+    STEADY_GROWTH(Runbook.HEAVY_CLIENTS, "Unless new clients are starting, find the one that does not release them."),
+    DIFFERENT_VERSIONS(Runbook.ROLLING_UPGRADE, "Unless an upgrade is under way, finish it."),
     HEAVY_CLIENTS(Runbook.HEAVY_CLIENTS, "If no other finding has the cause, look at these first.");
 
     private final Runbook runbook;

@@ -28,6 +28,16 @@ final class LogRules {
             warning("failed to reload TLS files", 1, FindingKind.FAILING_TLS, "Member %s cannot load its TLS files"),
             warning("prober found high clock drift", 3, FindingKind.CLOCK_DRIFT, "A peer's clock differs from %s's"),
             warning("dropping responses that a", 1, FindingKind.FULL_QUEUE, "Member %s drops responses"),
+            warning(
+                    "refusing requests because they use",
+                    1,
+                    FindingKind.RUNNING_OUT,
+                    "Member %s lacks memory for requests"),
+            warning(
+                    "closing a connection because requests",
+                    1,
+                    FindingKind.RUNNING_OUT,
+                    "Member %s closes connections"),
             warning("member is stalled; transferring", 1, FindingKind.MEMBER_STUCK, "Member %s stalled as the leader"),
             warning("replica lags behind", 1, FindingKind.MEMBER_BEHIND, "Replica %s has lagged"),
             warning("failed to send database snapshot", 2, FindingKind.MEMBER_BEHIND, "Snapshots from %s fail"),

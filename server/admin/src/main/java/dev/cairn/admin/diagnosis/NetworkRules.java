@@ -98,7 +98,11 @@ final class NetworkRules {
 
     /** 0 if unknown. The average also holds each wait for a processor, long after it has ended. */
     private static long roundTripMicros(PeerLink link, boolean starved) {
-        return link.getShortestTripMicros() > 0 || starved ? link.getShortestTripMicros() : link.getRoundTripMicros();
+        if (link.getShortestTripMicros() > 0) {
+            return link.getShortestTripMicros();
+        }
+        // A link that is too slow for a trip within the time of a report leaves only the average.
+        return starved && link.getRoundTripMicros() < 2 * SLOW_MICROS ? 0 : link.getRoundTripMicros();
     }
 
     private static String lastStart(MemberOverview member) {

@@ -50,6 +50,11 @@ final class ResourceRules {
         Vitals vitals = vitals(member);
         String name = Texts.name(member);
         List<Finding.Builder> findings = new ArrayList<>();
+        if (vitals.getFilesDeleted()) {
+            findings.add(FindingKind.FILES_DELETED
+                    .finding(Severity.CRITICAL, "The data directory of " + name + " was deleted or moved")
+                    .addEvidence("its log or its store is no longer where it has opened them"));
+        }
         if (vitals.getScrubDamaged()) {
             findings.add(FindingKind.MEMBER_DAMAGED
                     .finding(Severity.CRITICAL, "The files of " + name + " are damaged")

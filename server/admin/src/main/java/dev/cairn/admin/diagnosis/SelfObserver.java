@@ -1,5 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
@@ -14,14 +15,17 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.cairnpb.MemberReport;
 import dev.cairn.proto.cairnpb.PeerLink;
 import dev.cairn.proto.cairnpb.ReportRequest;
+import dev.cairn.proto.cairnpb.Tally;
 import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.metrics.Distribution;
+import dev.cairn.telemetry.metrics.Gauge;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -75,6 +79,9 @@ public final class SelfObserver {
     private final LinkHistory links;
     private final Lookback<Set<String>> fullQueues = new Lookback<>(FULL_QUEUE_SECONDS, Set.of());
     private final Lookback<Long> slowWatchers = new Lookback<>(Windows.SHORT_SECONDS, 0L);
+    private final Trends trends = new Trends();
+    private final ServerConfig config;
+    private final MemberCore core;
     private long compactedRevision;
     private volatile long compactedNanos = startNanos;
 
@@ -89,6 +96,8 @@ public final class SelfObserver {
             Supplier<Watchdog.@Nullable Stall> stall,
             LongSupplier handOvers) {
         this.handOvers = handOvers;
+        this.config = config;
+        this.core = core;
         windows = new Windows(metrics, clients);
         links = new LinkHistory(metrics.network);
         replication = core.replication();
@@ -111,6 +120,10 @@ public final class SelfObserver {
         return clients;
     }
 
+    public Trends trends() {
+        return trends;
+    }
+
     public Timeline timeline() {
         return timeline;
     }
@@ -126,6 +139,7 @@ public final class SelfObserver {
                 PeriodicDuties.onlyEvery(Windows.TICK.toNanos(), nowNanos, windows::tick),
                 PeriodicDuties.onlyEvery(STATE_INTERVAL.toNanos(), nowNanos, this::observeState),
                 PeriodicDuties.onlyEvery(SECOND.toNanos(), nowNanos, this::observeCounters),
+                PeriodicDuties.onlyEvery(Trends.INTERVAL.toNanos(), nowNanos, this::observeBounds),
                 PeriodicDuties.onlyEvery(ClientTable.TICK.toNanos(), nowNanos, () -> clients.tick(System.nanoTime())));
     }
 
@@ -175,6 +189,49 @@ public final class SelfObserver {
         }
     }
 
+    private void observeBounds() {
+        observeBudget(Bound.CONNECTION_MEMORY, "connections");
+        observeBudget(Bound.LEASE_MEMORY, "leases");
+        observeBudget(Bound.USER_MEMORY, "users");
+        trends.add(Bound.STREAMS, clients.mostStreams().getCount(), config.maxConcurrentStreams());
+        trends.add(Bound.WATCHERS, core.stateMachine().watches().watchers(), 0);
+        trends.add(Bound.LEASES, core.leases().lessor().size(), 0);
+    }
+
+    private void observeBudget(Bound bound, String queue) {
+        Gauge used = metrics.cairn.queueBytes.find(queue);
+        Gauge limit = metrics.cairn.queueBytesMax.find(queue);
+        if (used != null && limit != null) {
+            trends.add(bound, (long) used.value(), (long) limit.value());
+        }
+    }
+
+    private List<Tally> holders(Bound bound, Tally busiestHost) {
+        Tally connections = busiestHost.toBuilder().setText("connections").build();
+        return switch (bound) {
+            case CONNECTION_MEMORY -> List.of(clients.mostWatchers(), clients.mostStreams(), connections);
+            case WATCHERS -> List.of(clients.mostWatchers());
+            case STREAMS -> List.of(clients.mostStreams());
+            case DESCRIPTORS -> List.of(connections);
+            case LEASE_MEMORY, LEASES -> List.of(clients.mostGrants());
+            case HEAP, USER_MEMORY, DISK -> List.of();
+        };
+    }
+
+    private void addSettings(Vitals.Builder vitals) {
+        vitals.putAllSettings(
+                SharedSetting.of(config, core.accessControl().tokens().fingerprint()));
+        // The others dial the peer URLs of the membership, whatever the flags say.
+        Member self = replication.cluster().view().member(replication.memberId());
+        if (self != null) {
+            List<EtcdUrl> forClients = new ArrayList<>(config.listenClientUrls());
+            forClients.addAll(config.listenClientHttpUrls());
+            vitals.addAllWrongAddresses(Addresses.mismatches(true, self.peerUrls(), config.listenPeerUrls()));
+            vitals.addAllWrongAddresses(
+                    Addresses.mismatches(false, self.clientUrls(), config.isEmbedded() ? List.of() : forClients));
+        }
+    }
+
     /**
      * Adds the parts that the request asks for.
      *
@@ -185,6 +242,8 @@ public final class SelfObserver {
         if (request.getVitals()) {
             addTo(report.setVitals(ofHost).getVitalsBuilder());
             addTroubles(report.getVitalsBuilder());
+            addSettings(report.getVitalsBuilder());
+            report.getVitalsBuilder().addAllResources(trends.report(bound -> holders(bound, ofHost.getBusiestHost())));
         }
         if (request.hasTimeline()) {
             report.addAllSamples(Timeline.select(timeline.samples(), request.getTimeline()));

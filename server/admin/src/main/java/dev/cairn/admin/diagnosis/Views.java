@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -57,10 +58,12 @@ public final class Views {
         Map<Long, MemberOverview> members = new LinkedHashMap<>();
         best.getMembersList().forEach(member -> members.put(member.getId(), member));
         findings.addAll(best.getFindingsList());
+        views.forEach((endpoint, view) ->
+                wrongAdvertisement(best, endpoint, view.getMember()).ifPresent(findings::add));
         for (Diagnosis view : same) {
             MemberOverview unseen = members.get(view.getMember());
             if (unseen != null && !Examination.responds(unseen)) {
-                addUnseen(best, view, findings);
+                addUnseen(best, view, unseen.getTimedOut(), findings);
                 view.getMembersList().stream()
                         .filter(member -> member.getId() == view.getMember())
                         .forEach(member -> members.put(member.getId(), member));
@@ -75,11 +78,20 @@ public final class Views {
     }
 
     /** The member of this view responds to clients, but not to the member of the best view. */
-    private static void addUnseen(Diagnosis best, Diagnosis view, Collection<Finding> findings) {
+    private static void addUnseen(Diagnosis best, Diagnosis view, boolean timedOut, Collection<Finding> findings) {
         long id = view.getMember();
         findings.removeIf(finding -> OF_SILENCE.contains(finding.getKind())
                 && finding.getMembersList().equals(List.of(id)));
-        if (findings.stream()
+        // It has accepted the connection and follows the same leader, so its report was only late.
+        boolean late = timedOut && view.getLeader() != 0 && view.getLeader() == best.getLeader();
+        if (late) {
+            findings.add(FindingKind.MEMBER_STUCK
+                    .finding(Severity.NOTICE, "Member " + name(best, id) + " was late with its report")
+                    .addMembers(id)
+                    .addEvidence("it responds to clients and follows the leader, but took more than two seconds to"
+                            + " answer " + name(best, best.getMember()))
+                    .build());
+        } else if (findings.stream()
                 .noneMatch(finding -> finding.getKind().equals(FindingKind.NETWORK_CUT.text())
                         && finding.getMembersList().contains(id))) {
             findings.add(FindingKind.NETWORK_CUT
@@ -97,6 +109,33 @@ public final class Views {
                 .filter(finding -> finding.getMembersList().equals(List.of(id)))
                 .filter(finding -> !finding.getKind().equals(FindingKind.NO_LEADER.text()))
                 .forEach(findings::add);
+    }
+
+    /** Compares what the members advertise with the endpoint at which this one was reached. */
+    private static Optional<Finding> wrongAdvertisement(Diagnosis best, String endpoint, long reached) {
+        String address = endpoint.replaceFirst("^\\w+://", "");
+        List<String> own = best.getMembersList().stream()
+                .filter(member -> member.getId() == reached)
+                .flatMap(member -> member.getClientUrlsList().stream())
+                .toList();
+        if (own.isEmpty() || own.stream().anyMatch(url -> url.endsWith("://" + address))) {
+            return Optional.empty();
+        }
+        boolean isOfAnother = best.getMembersList().stream()
+                .flatMap(member -> member.getClientUrlsList().stream())
+                .anyMatch(url -> url.endsWith("://" + address));
+        boolean isHidden = own.stream().allMatch(Addresses::isLocalOnly)
+                && !Addresses.isLocalOnly(address)
+                && !endpoint.startsWith("unix");
+        if (!isOfAnother && !isHidden) {
+            return Optional.empty();
+        }
+        return Optional.of(FindingKind.WRONG_ADDRESS
+                .finding(Severity.WARNING, "Member " + name(best, reached) + " is not where the member list says")
+                .addMembers(reached)
+                .addEvidence("it was reached at " + endpoint + ", but advertises " + String.join(",", own))
+                .addEvidence(isOfAnother ? "another member advertises that endpoint" : "other machines cannot use that")
+                .build());
     }
 
     private static String name(Diagnosis view, long id) {

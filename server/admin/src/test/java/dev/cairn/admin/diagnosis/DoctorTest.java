@@ -1,8 +1,11 @@
 package dev.cairn.admin.diagnosis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.CertificateExpiry;
 import dev.cairn.proto.cairnpb.ClientLoad;
@@ -580,6 +583,96 @@ class DoctorTest {
             fault.staging().run();
             assertThat(kinds()).as(fault.alert()).contains(fault.kind());
         }
+    }
+
+    @Test
+    void shouldCompareSettingsWithoutShowingThemToStrangers() {
+        for (int id = 1; id <= 3; id++) {
+            vitals(id).putSettings("max-txn-ops", "128").putSettings("auth-token", "HS256 beef");
+        }
+        assertThat(kinds()).isEmpty();
+        vitals(3).putSettings("max-txn-ops", "4711");
+        assertThat(only("different-settings", Severity.WARNING))
+                .contains("--max-txn-ops", "member1, member2: 128", "member3: 4711");
+
+        vitals(3).putSettings("auth-token", "HS256 cafe");
+        assertThat(diagnose(Detail.ROOT).toString())
+                .contains("member3: HS256 with key 2")
+                .doesNotContain("cafe", "beef");
+        assertThat(diagnose(Detail.PUBLIC).toString())
+                .contains("different-settings")
+                .doesNotContain("max-txn-ops", "4711", "HS256");
+    }
+
+    @Test
+    void shouldCompareWhatAMemberAdvertisesWithItsListenersAndItsEndpoint() throws ConfigException {
+        List<EtcdUrl> listened = List.of(EtcdUrl.parse("http://127.0.0.1:2379"));
+        assertThat(Addresses.mismatches(false, List.of("http://localhost:2379"), listened))
+                .isEmpty();
+        for (String url : List.of("https://localhost:2379", "http://localhost:2378", "http://node.test:2379")) {
+            vitals(2).clearWrongAddresses().addAllWrongAddresses(Addresses.mismatches(false, List.of(url), listened));
+            assertThat(only("wrong-address", Severity.WARNING)).contains(url);
+            assertThat(diagnose(Detail.PUBLIC).toString()).doesNotContain(url);
+        }
+        vitals(2).clearWrongAddresses();
+
+        Diagnosis view = diagnose(Detail.ROOT);
+        assertThat(Views.merge(Map.of("127.0.0.1:2379", view), List.of()).getFindingsList())
+                .isEmpty();
+        for (String endpoint : List.of("http://127.0.0.2:2379", "node.test:2379")) {
+            assertThat(Views.merge(Map.of(endpoint, view), List.of()).getFindingsList())
+                    .extracting(Finding::getKind)
+                    .containsExactly("wrong-address");
+        }
+    }
+
+    private void use(Bound bound, long limit, Long... used) {
+        vitals(1)
+                .clearResources()
+                .addResourcesBuilder()
+                .setName(bound.name())
+                .setLimit(limit)
+                .addAllUsed(List.of(used))
+                .addHoldersBuilder()
+                .setText("watchers")
+                .setCount(900)
+                .setDetail("leaker");
+    }
+
+    @Test
+    void shouldSayWhenALimitWillBeReachedAndWhoHoldsTheMost() {
+        use(Bound.CONNECTION_MEMORY, 1000, 10L, 10L, 400L, 400L);
+        assertThat(kinds()).as("a jump is no trend").isEmpty();
+        use(Bound.CONNECTION_MEMORY, 1000, 100L, 200L, 300L, 400L);
+        assertThat(only("running-out", Severity.WARNING)).contains("runs out in about 60 s", "leaker has 900 watchers");
+        assertThat(diagnose(Detail.USER).toString()).doesNotContain("leaker");
+        use(Bound.STREAMS, 100, 100L);
+        assertThat(only("running-out", Severity.WARNING)).contains("--max-concurrent-streams");
+        use(Bound.WATCHERS, 0, 0L, 300L, 600L, 900L);
+        assertThat(only("steady-growth", Severity.NOTICE)).contains("900 more than 30 s ago");
+    }
+
+    @Test
+    void shouldReportDeletedFiles() {
+        vitals(2).setFilesDeleted(true);
+        assertThat(only("files-deleted", Severity.CRITICAL)).contains("member2");
+    }
+
+    @Test
+    void shouldNotTakeALateReportForACutNetwork() {
+        Diagnosis ofThird = diagnose(Detail.ROOT).toBuilder()
+                .setMember(3)
+                .setDetail(Detail.PUBLIC)
+                .build();
+        silence(3).setTimedOut(true);
+        Diagnosis ofFirst = diagnose(Detail.ROOT);
+        Diagnosis.Builder partial = ofThird.toBuilder();
+        partial.getMembersBuilder(1).clearVersion();
+
+        assertThat(Views.merge(Map.of("a", ofFirst, "c", partial.build()), List.of())
+                        .getFindingsList())
+                .extracting(Finding::getKind, Finding::getSeverity)
+                .containsExactly(tuple("member-stuck", Severity.NOTICE));
     }
 
     @Test

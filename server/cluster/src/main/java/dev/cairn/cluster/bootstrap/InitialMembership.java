@@ -77,7 +77,7 @@ final class InitialMembership {
         List<Member> members = FoundingLog.founders("initial", named, token());
         Member self = self(members);
         PeerQueries.RemoteCluster running = running(members);
-        if (running != null && config.autoRepair() && hasStartedWithout(running, self)) {
+        if (running != null && repairsEmptyDirectory() && hasStartedWithout(running, self)) {
             throw new EmptiedDirectoryException(running.members());
         }
         if (running != null && isStarted(running, self)) {
@@ -90,6 +90,10 @@ final class InitialMembership {
         long clusterId =
                 MemberIdentity.clusterId(members.stream().map(Member::id).toList());
         return new Membership(new MemberIdentity(clusterId, self.id()), members);
+    }
+
+    private boolean repairsEmptyDirectory() {
+        return config.autoRepair() && config.repairEmptyDataDir();
     }
 
     private boolean discovers() {
@@ -142,7 +146,7 @@ final class InitialMembership {
             throw new StartException("cannot fetch cluster info from peer urls: " + e.getMessage(), e);
         }
         List<String> ownUrls = self(members).peerUrls();
-        if (config.autoRepair()
+        if (repairsEmptyDirectory()
                 && existing.members().stream().anyMatch(member -> isPublished(member) && member.hasAnyOf(ownUrls))) {
             // Before the comparison with the flags, which are out of date if the cluster has grown since.
             throw new EmptiedDirectoryException(existing.members());

@@ -47,6 +47,7 @@ public final class PeerLinks implements AutoCloseable {
     private final ExecutorService fileThreads;
     private final PeerClient client;
     private final PeerQueries queries;
+    private final PeerRepairs repairs;
     private final AppendTraffic traffic = new AppendTraffic();
     private volatile @Nullable PeerConnections connections;
 
@@ -70,6 +71,7 @@ public final class PeerLinks implements AutoCloseable {
                 routes);
         this.client = new PeerClient(network.withBlocking(requestThreads));
         this.queries = new PeerQueries(client);
+        this.repairs = new PeerRepairs(client);
         this.metrics = metrics;
         this.onRemoved = onRemoved;
     }
@@ -83,6 +85,10 @@ public final class PeerLinks implements AutoCloseable {
     /** Statistics of the append messages between leader and followers. */
     public AppendTraffic traffic() {
         return traffic;
+    }
+
+    public PeerRepairs repairs() {
+        return repairs;
     }
 
     public PeerClient client() {

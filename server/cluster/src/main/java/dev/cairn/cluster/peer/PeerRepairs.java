@@ -43,11 +43,14 @@ public final class PeerRepairs implements Repair.Transport {
             Mode.CHECK, "/cairn/check-replace",
             Mode.COMPARE, "/cairn/compare-replace");
 
-    /** Served by a member that waits for its repair, and by no other. */
+    /** Serves the token of the process, with which a peer or the member itself tests where a peer URL leads. */
     private static final String PROCESS = "/cairn/process";
 
     /** Longer than a proposal may take with the default timeouts. A peer that needs more still completes its steps. */
     private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    /** Shorter, because a peer dials while the member waits for its response. */
+    private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
 
     private final PeerClient client;
     private final String token = UUID.randomUUID().toString();
@@ -70,17 +73,26 @@ public final class PeerRepairs implements Repair.Transport {
     }
 
     @Override
-    public void leadsHere(String url, Consumer<Boolean> reply) {
-        client.get(url, PROCESS, LIMIT)
+    public String token() {
+        return token;
+    }
+
+    @Override
+    public void leadsTo(String url, String process, Consumer<Boolean> reply) {
+        client.get(url, PROCESS, DIAL_LIMIT)
                 .whenComplete((response, failure) -> reply.accept(
-                        response != null && token.equals(new String(response.body(), StandardCharsets.UTF_8))));
+                        response != null && process.equals(new String(response.body(), StandardCharsets.UTF_8))));
     }
 
     /** What the peer URLs serve while the member waits. */
     public Router routes() {
         Router router = Router.plain();
-        router.get(PROCESS, request -> completedFuture(HttpResponse.plain(200, token)));
+        addToken(router);
         return router;
+    }
+
+    private void addToken(Router router) {
+        router.get(PROCESS, request -> completedFuture(HttpResponse.plain(200, token)));
     }
 
     private static @Nullable ReplaceResponse decode(PeerClient.Reply response) {
@@ -93,7 +105,9 @@ public final class PeerRepairs implements Repair.Transport {
         }
     }
 
-    public static void addTo(Router router, Replacements replacements) {
+    /** Adds what the peer URLs serve while the member runs. */
+    public void addTo(Router router, Replacements replacements) {
+        addToken(router);
         PATHS.forEach((mode, path) ->
                 router.any(path, PeerHandlers.forMethod("POST", request -> serve(request, mode, replacements))));
     }

@@ -34,4 +34,9 @@ final class JwtTokenProvider implements TokenProvider {
     private long nowEpochSeconds() {
         return Instant.now().plusNanos(skippedNanos.getAsLong()).getEpochSecond();
     }
+
+    @Override
+    public String fingerprint() {
+        return tokens.fingerprint();
+    }
 }

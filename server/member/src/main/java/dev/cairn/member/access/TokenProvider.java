@@ -57,6 +57,11 @@ public interface TokenProvider {
         return -1;
     }
 
+    /** The kind of token, and for a signed one a space and a fingerprint of the key. It reveals no key. */
+    default String fingerprint() {
+        return "simple";
+    }
+
     /** Drops expired tokens. Called by one duty, about once a second. */
     default int doWork(long nowNanos) {
         return 0;

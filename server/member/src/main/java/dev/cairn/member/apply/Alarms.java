@@ -11,6 +11,7 @@ import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The active alarms and the members that raised them. Changed on the apply loop; any thread may read the list, because
@@ -130,5 +131,12 @@ public final class Alarms {
                         .setAction(action)
                         .setMemberID(member)
                         .setAlarm(type));
+    }
+
+    /** The types of the active alarms of this member. */
+    public List<AlarmType> activeOf(long memberId) {
+        return Stream.of(AlarmType.CORRUPT, AlarmType.NOSPACE)
+                .filter(type -> isActive(memberId, type))
+                .toList();
     }
 }

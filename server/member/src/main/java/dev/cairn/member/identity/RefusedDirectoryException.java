@@ -20,8 +20,8 @@ public final class RefusedDirectoryException extends Exception {
     }
 
     /** Either side may hold the data that is wanted, so only a person can decide. */
-    RefusedDirectoryException(ServerConfig config, DirectoryIds ours, Collection<Long> foreigners) {
-        super(foreignMessage(config, ours, foreigners), null, true, false);
+    RefusedDirectoryException(ServerConfig config, DirectoryIds ours, Collection<Long> peersOfOtherFounding) {
+        super(foreignMessage(config, ours, peersOfOtherFounding), null, true, false);
         this.neverServed = false;
     }
 

@@ -4,7 +4,8 @@
  * that comes back with another one is refused. One of these IDs also names the founding of the cluster, which keeps
  * clusters apart that were founded or restored with the same flags.
  *
- * <p>Read {@link dev.cairn.member.identity.DirectoryGuard}, which decides. {@link
+ * <p>Read the tables of {@link dev.cairn.member.identity.GuardMachine}, which decides. {@link
+ * dev.cairn.member.identity.DirectoryGuard} runs it. {@link
  * dev.cairn.member.identity.DirectoryIds} is what members tell each other, and {@link
  * dev.cairn.member.identity.DirectoryIdFile} keeps it on disk.
  *

@@ -7,6 +7,7 @@ import dev.cairn.telemetry.metrics.CairnMetrics;
 import dev.cairn.watch.WatchHub;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.LongSupplier;
 
 /** Metrics of the sizes of queues and storage, read at each scrape. Thread-safe. */
 public final class QueueMetrics {
@@ -38,8 +39,13 @@ public final class QueueMetrics {
     }
 
     public void register(LeaseMemory leases) {
-        metrics.queueBytes.with("leases").setSupplier(leases::bytes);
-        metrics.queueBytesMax.with("leases").set(leases.bytesMax());
+        registerBudget("leases", leases::bytes, leases.bytesMax());
+    }
+
+    /** A share of the heap. */
+    public void registerBudget(String name, LongSupplier bytes, long bytesMax) {
+        metrics.queueBytes.with(name).setSupplier(bytes::getAsLong);
+        metrics.queueBytesMax.with(name).set(bytesMax);
     }
 
     public void register(WatchHub watches) {

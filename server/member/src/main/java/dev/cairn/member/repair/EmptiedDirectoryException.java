@@ -4,12 +4,12 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import java.util.List;
 
-/** With {@code --auto-repair}: the member has no data, and its cluster does not expect a new member at its URLs. */
+/** With {@code --repair-empty-data-dir}: the member has no data, and its cluster does not expect a new member at its URLs. */
 public final class EmptiedDirectoryException extends StartException {
     private final transient List<Member> members;
 
     public EmptiedDirectoryException(List<Member> members) {
-        super("the data directory is empty, but the cluster already runs");
+        super(RepairReason.Cause.EMPTY.reason().text());
         this.members = members;
     }
 

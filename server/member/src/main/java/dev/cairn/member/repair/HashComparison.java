@@ -20,9 +20,8 @@ public final class HashComparison {
     /** How long a peer may take to read its whole store. */
     public static final Duration LIMIT = Duration.ofMinutes(5);
 
-    static final String PENDING = "comparing the hashes of the voters";
+    static final Refusal PENDING = Obstacle.COMPARING_HASHES.with();
 
-    private static final String SEE = "; see docs/operations.md#corrupt";
     private static final int LAGGING_MAX = 10;
 
     private final MvccStore store;
@@ -30,7 +29,7 @@ public final class HashComparison {
     private final LongFunction<PeerHashes> voters;
     private final Executor executor;
     private final NanoClock clock;
-    private @Nullable String difference = PENDING;
+    private @Nullable Refusal difference = PENDING;
     private long expiresNanos;
     private boolean running;
 
@@ -56,7 +55,7 @@ public final class HashComparison {
      *
      * @param repairedId the member under repair, which is not asked: reading its damage would end it
      */
-    public synchronized @Nullable String difference(long repairedId) {
+    public synchronized @Nullable Refusal difference(long repairedId) {
         if (!running && clock.nanos() - expiresNanos >= 0) {
             running = true;
             difference = difference == null ? PENDING : difference;
@@ -72,7 +71,7 @@ public final class HashComparison {
 
     private void run(PeerHashes others) {
         long begunNanos = clock.nanos();
-        String found;
+        Refusal found;
         try {
             found = compare(others);
         } catch (KvException | RuntimeException e) {
@@ -100,7 +99,7 @@ public final class HashComparison {
         return last != null && newest != null && newest.hashRevision() > last.hashRevision() ? newest : store.hashKv(0);
     }
 
-    private @Nullable String compare(PeerHashes others) throws KvException {
+    private @Nullable Refusal compare(PeerHashes others) throws KvException {
         HashKv own = ownHash();
         int lagged = lagging;
         lagging = 0;
@@ -111,10 +110,10 @@ public final class HashComparison {
         List<PeerHashes.Response> responses = others.at(asked);
         for (PeerHashes.Response voter : responses) {
             HashKv hash = voter.hash();
-            String member = "member " + MemberIdentity.hex(voter.memberId());
+            String member = MemberIdentity.hex(voter.memberId());
             if (voter.failure() == PeerHashes.Failure.FUTURE_REVISION) {
                 lagging = lagged + 1;
-                return lagged < LAGGING_MAX ? PENDING : member + " does not reach revision " + revision + SEE;
+                return lagged < LAGGING_MAX ? PENDING : Obstacle.VOTER_LAGS.with(member, revision);
             }
             if (hash == null
                     || hash.compactRevision() != own.compactRevision()
@@ -123,7 +122,7 @@ public final class HashComparison {
             }
             if (hash.hash() != own.hash()) {
                 undecided = null;
-                return "the hashes of the members differ at revision " + revision + ", first that of " + member + SEE;
+                return Obstacle.HASHES_DIFFER.with(revision, member);
             }
         }
         undecided = null;

@@ -33,8 +33,11 @@ public final class Repair {
         /** @param reply receives null if the peer does not respond */
         void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply);
 
-        /** Finds out whether this URL leads to this process. */
-        void leadsHere(String url, Consumer<Boolean> reply);
+        /** The random token that this process serves at its peer URLs. */
+        String token();
+
+        /** Finds out whether this URL leads to the process with this token. */
+        void leadsTo(String url, String process, Consumer<Boolean> reply);
     }
 
     private final ServerConfig config;
@@ -53,6 +56,7 @@ public final class Repair {
     private final Set<Member> voters = new LinkedHashSet<>();
 
     private Mode mode = Mode.CHECK;
+    private boolean idIsRemoved;
     private @Nullable ReplaceResponse outcome;
 
     /** Null while a request is in flight. */
@@ -85,7 +89,7 @@ public final class Repair {
             next = null;
             step.run();
         }
-        return outcome;
+        return outcome != null && idIsRemoved ? outcome.afterRemoval(outcome.directoryIds()) : outcome;
     }
 
     private void ask() {
@@ -97,7 +101,8 @@ public final class Repair {
         FailPoint.REPAIR_BEFORE_ASK.hit();
         transport.ask(
                 url,
-                new ReplaceRequest(record.identity(), config.name(), ownUrls, config.replica(), mode),
+                new ReplaceRequest(
+                        record.identity(), config.name(), ownUrls, config.replica(), mode, transport.token()),
                 answer -> next = () -> heard(url, answer));
     }
 
@@ -107,8 +112,7 @@ public final class Repair {
                     && answer.identity().memberId() != 0
                     && !DirectoryIds.confirm(answer.directoryIds(), directoryIds);
             if (unproven || DirectoryIds.conflict(directoryIds, answer.directoryIds())) {
-                postpone("the peers do not know this data directory as one of theirs; they may have founded the cluster"
-                        + " again, and these files may be the only copy");
+                postpone(Obstacle.UNKNOWN_DIRECTORY.with());
                 return;
             }
             if (answer.kind() == Kind.JOIN || answer.kind() == Kind.IDENTIFIED) {
@@ -116,6 +120,7 @@ public final class Repair {
                 return;
             }
             answers.put(url, answer);
+            idIsRemoved |= answer.idIsRemoved();
             voters.addAll(mode == Mode.CHECK ? answer.members() : List.of());
             voters.stream()
                     .flatMap(voter -> voter.peerUrls().stream())
@@ -132,7 +137,7 @@ public final class Repair {
                 .orElse(null);
         // Earlier releases know no dry run, but may grant the request.
         if (best == null || (best.kind() == Kind.UNKNOWN && (mode != Mode.CHECK || serving || isOutdated()))) {
-            postpone(ReplaceResponse.NO_PEER);
+            postpone(Obstacle.NO_PEER.with());
         } else if (best.kind() == Kind.UNKNOWN) {
             proceed(Mode.REPLACE, answers.keySet());
         } else if (best.kind() == Kind.READY && mode == Mode.CHECK) {
@@ -150,9 +155,13 @@ public final class Repair {
                     .map(answers::get)
                     .filter(Objects::nonNull)
                     .findFirst()
-                    .orElse(ReplaceResponse.of(Kind.WAIT, "no response"));
+                    .orElse(null);
+            if (own == null) {
+                postpone(Obstacle.VOTER_IS_SILENT.with(RepairRules.label(voter)));
+                return;
+            }
             if (own.kind() != Kind.READY && own.kind() != Kind.UNKNOWN) {
-                postpone("member " + RepairRules.label(voter) + ": " + own.reason());
+                postpone(own.refusal().by(voter));
                 return;
             }
         }
@@ -173,9 +182,10 @@ public final class Repair {
     /** Without the current files, only its address tells the member from a stray process with its settings. */
     private void proveUrl(int index) {
         if (index == ownUrls.size()) {
-            postpone("the peer URLs " + String.join(",", ownUrls) + " do not lead to this process");
+            postpone(Obstacle.URL_OF_OTHER_PROCESS.with(String.join(",", ownUrls)));
         } else {
-            transport.leadsHere(ownUrls.get(index), here -> next = here ? this::ask : () -> proveUrl(index + 1));
+            transport.leadsTo(
+                    ownUrls.get(index), transport.token(), here -> next = here ? this::ask : () -> proveUrl(index + 1));
         }
     }
 
@@ -183,7 +193,7 @@ public final class Repair {
         return !serving && record.isOutdated() && !directoryIds.isEmpty();
     }
 
-    private void postpone(String reason) {
-        outcome = ReplaceResponse.of(Kind.WAIT, reason);
+    private void postpone(Refusal refusal) {
+        outcome = ReplaceResponse.of(Kind.WAIT, refusal);
     }
 }

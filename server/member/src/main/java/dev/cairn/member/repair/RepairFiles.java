@@ -88,7 +88,7 @@ public class RepairFiles {
 
     /** Why the files could not be set aside; null if they could. A rename never leaves its mount, so one is tried. */
     @Nullable
-    String moveRefusal() {
+    Refusal moveRefusal() {
         for (Path directory : List.of(wal, member.resolve("lmdb"), member.resolve("snap"))) {
             Path probe = directory.resolve("repair.tmp");
             Path beside = directory.resolveSibling("repair.tmp");
@@ -101,10 +101,10 @@ public class RepairFiles {
                         Files.deleteIfExists(probe);
                     }
                 } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
-                    return directory + " is a link";
+                    return Obstacle.DIRECTORY_IS_LINK.with(directory);
                 }
             } catch (IOException e) {
-                return directory + " cannot be renamed; it may be a mount point: " + FileFailures.text(e);
+                return Obstacle.DIRECTORY_IS_FIXED.with(directory, FileFailures.text(e));
             }
         }
         return null;
@@ -112,9 +112,9 @@ public class RepairFiles {
 
     /** As {@link #moveRefusal}, for a member that serves: there must be room for a snapshot and the new store. */
     @Nullable
-    String stopRefusal(long snapshotBytes) throws IOException {
+    Refusal stopRefusal(long snapshotBytes) throws IOException {
         long bytes = snapshotBytes + bytes(member.resolve("lmdb")) + SPARE_BYTES;
-        return freeBytes() < bytes ? "no room to receive a store: " + bytes + " bytes must be free" : moveRefusal();
+        return freeBytes() < bytes ? Obstacle.NO_DISK_SPACE.with(bytes) : moveRefusal();
     }
 
     /** Deletes what an earlier repair has set aside, or renames it if it may be the only copy. */

@@ -18,8 +18,9 @@ import java.util.function.Function;
  * fields are ignored. Stateless.
  *
  * <pre>
- * request  {"clusterID":"..","memberID":"..","name":"..","peerURLs":[".."],"replica":false}
- * answer   {"clusterID":"..","memberID":"..","kind":"JOIN","directories":"..","reason":"..","members":[..]}
+ * request  {"clusterID":"..","memberID":"..","name":"..","peerURLs":[".."],"replica":false,"process":".."}
+ * answer   {"clusterID":"..","memberID":"..","kind":"JOIN","directories":"..","removed":false,"reason":"..",
+ *           "members":[..]}
  * record   {"clusterID":"..","memberID":"..","step":"ASKING","reason":"..","members":[..]}
  * </pre>
  */
@@ -29,23 +30,30 @@ public final class RepairFormat {
     public static byte[] encode(ReplaceRequest request) {
         JsonWriter json = begin(request.identity()).field("name", request.name());
         json.name("peerURLs").strings(request.peerUrls());
-        return end(json.field("replica", request.replica()));
+        return end(json.field("replica", request.replica()).field("process", request.process()));
     }
 
     public static byte[] encode(ReplaceResponse answer) {
         JsonWriter json = begin(answer.identity()).field("kind", answer.kind().name());
-        return end(json.field("directories", answer.directoryIds()), answer.reason(), answer.members());
+        return end(
+                json.field("directories", answer.directoryIds()).field("removed", answer.idIsRemoved()),
+                answer.refusal().text(),
+                answer.members());
     }
 
     static byte[] encode(RepairRecord record) {
-        return end(begin(record.identity()).field("step", record.step().name()), record.reason(), record.members());
+        return end(
+                begin(record.identity()).field("step", record.step().name()),
+                record.reason().text(),
+                record.members());
     }
 
     public static ReplaceRequest request(byte[] bytes, ReplaceRequest.Mode mode) throws IOException {
         return read(bytes, json -> {
             List<String> urls = list(json, "peerURLs", JsonElement::getAsString);
             boolean replica = json.get("replica").getAsBoolean();
-            return new ReplaceRequest(identity(json), text(json, "name"), urls, replica, mode);
+            String process = json.has("process") ? text(json, "process") : "";
+            return new ReplaceRequest(identity(json), text(json, "name"), urls, replica, mode, process);
         });
     }
 
@@ -53,14 +61,16 @@ public final class RepairFormat {
         return read(bytes, json -> {
             ReplaceResponse.Kind kind = ReplaceResponse.Kind.valueOf(text(json, "kind"));
             String directories = json.has("directories") ? text(json, "directories") : "";
-            return new ReplaceResponse(kind, text(json, "reason"), identity(json), members(json), directories);
+            boolean removed = json.has("removed") && json.get("removed").getAsBoolean();
+            Refusal refusal = Obstacle.decode(text(json, "reason"));
+            return new ReplaceResponse(kind, refusal, identity(json), members(json), directories, removed);
         });
     }
 
     static RepairRecord record(byte[] bytes) throws IOException {
         return read(bytes, json -> {
             RepairRecord.Step step = RepairRecord.Step.valueOf(text(json, "step"));
-            return new RepairRecord(step, text(json, "reason"), identity(json), members(json));
+            return new RepairRecord(step, RepairReason.decode(text(json, "reason")), identity(json), members(json));
         });
     }
 

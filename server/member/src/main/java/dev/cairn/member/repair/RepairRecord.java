@@ -12,12 +12,10 @@ import java.util.List;
  * @param identity the member's IDs, from SETTING_ASIDE on the new ones; both are 0 if they are not known
  * @param members this member and the others; empty if they are not known
  */
-public record RepairRecord(Step step, String reason, MemberIdentity identity, List<Member> members) {
+public record RepairRecord(Step step, RepairReason reason, MemberIdentity identity, List<Member> members) {
     /** The record of a directory that has none. */
-    public static final RepairRecord NONE = new RepairRecord(Step.NONE, "", new MemberIdentity(0, 0), List.of());
-
-    /** The reason for sound files that have served, and that the cluster has left behind. */
-    static final String OUTDATED = "the directory is an older copy, or its member ID has been removed";
+    public static final RepairRecord NONE =
+            new RepairRecord(Step.NONE, RepairReason.NONE, new MemberIdentity(0, 0), List.of());
 
     /** The steps of a repair, in order; after the last comes NONE again. */
     public enum Step {
@@ -36,7 +34,7 @@ public record RepairRecord(Step step, String reason, MemberIdentity identity, Li
     }
 
     boolean isOutdated() {
-        return reason.equals(OUTDATED);
+        return reason.cause() == RepairReason.Cause.OUTDATED;
     }
 
     public RepairRecord at(Step next) {

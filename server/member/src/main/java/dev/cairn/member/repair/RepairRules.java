@@ -21,7 +21,7 @@ final class RepairRules {
     /** How long a removed member keeps its turn. After that it may be gone for good, and must not hold up others. */
     private static final Duration TURN = Duration.ofSeconds(30);
 
-    /** The pause after a member's first repair within the window, its second, and so on. After the next comes none. */
+    /** The pauses after a member's first to fourth repair within the window. A sixth repair is refused. */
     private static final List<Duration> PAUSES =
             List.of(Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofSeconds(90), Duration.ofSeconds(270));
 
@@ -39,7 +39,7 @@ final class RepairRules {
         host = parts.host();
     }
 
-    /** The connected voters besides this member. */
+    /** The connected voters other than the member with this ID. Any of them may have to send its store. */
     List<Member> sources(Cluster.View view, long oldId) {
         return view.voters().stream()
                 .filter(voter -> voter.id() != oldId)
@@ -49,22 +49,22 @@ final class RepairRules {
 
     /** Why the member may not be removed now; null if it may. It is never removed unless a successor could follow. */
     @Nullable
-    String removalRefusal(Cluster.View view, Member old, boolean mayBeConnected) {
+    Refusal removalRefusal(Cluster.View view, Member old, boolean mayBeConnected) {
         if (!mayBeConnected && peers.isActive(old.id())) {
-            return "member " + label(old) + " is still connected";
+            return Obstacle.STILL_CONNECTED.with(label(old));
         }
         for (Replaced other : view.replaced()) {
             if (other.vacant() && age(other).compareTo(TURN) < 0) {
-                return "member " + label(other.member()) + " is being repaired";
+                return Obstacle.OTHER_REPAIR.with(label(other.member()));
             }
         }
-        String reason = successorRefusal(view, old);
-        return reason != null ? reason : repeatRefusal(view, old);
+        Refusal refusal = successorRefusal(view, old);
+        return refusal != null ? refusal : repeatRefusal(view, old);
     }
 
     /** Why no successor of this member, which may be removed already, may be added now; null if one may. */
     @Nullable
-    String successorRefusal(Cluster.View view, Member old) {
+    Refusal successorRefusal(Cluster.View view, Member old) {
         long sinceNanos = host.clock().nanos() - HEALTHY.toNanos();
         List<Member> voters = view.voters();
         long healthy = sources(view, old.id()).stream()
@@ -72,23 +72,19 @@ final class RepairRules {
                 .count();
         int quorum = voters.size() / 2 + 1;
         if (healthy < quorum) {
-            return "no healthy quorum without this member: " + healthy + " of " + voters.size()
-                    + " voters have been connected for " + GoDuration.format(HEALTHY) + ", and " + quorum
-                    + " are needed";
+            return Obstacle.NO_HEALTHY_QUORUM.with(healthy, voters.size(), GoDuration.format(HEALTHY), quorum);
         }
         Member repairing = RepairIds.awaitingPromotion(local.clusterId(), view);
         if (repairing != null && repairing.id() != old.id()) {
-            return "member " + label(repairing) + " is being repaired";
+            return Obstacle.OTHER_REPAIR.with(label(repairing));
         }
         long learners = view.members().stream()
                 .filter(member -> member.learner() && member.id() != old.id())
                 .count();
-        return learners < learnersMax
-                ? null
-                : "no room for a learner: the cluster has " + learners + ", and --max-learners is " + learnersMax;
+        return learners < learnersMax ? null : Obstacle.NO_ROOM_FOR_LEARNER.with(learners, learnersMax);
     }
 
-    private @Nullable String repeatRefusal(Cluster.View view, Member old) {
+    private @Nullable Refusal repeatRefusal(Cluster.View view, Member old) {
         List<Duration> ages = view.replaced().stream()
                 .filter(earlier -> earlier.member().hasAnyOf(old.peerUrls()))
                 .map(this::age)
@@ -96,16 +92,13 @@ final class RepairRules {
                 .sorted()
                 .toList();
         if (ages.size() > PAUSES.size()) {
-            return "this member has been repaired " + ages.size() + " times within " + WINDOW.toHours()
-                    + " hours; check its disk and memory, and replace it by hand";
+            return Obstacle.REPAIRED_TOO_OFTEN.with(ages.size(), WINDOW.toHours());
         }
         if (ages.isEmpty()) {
             return null;
         }
         Duration pause = PAUSES.get(ages.size() - 1);
-        return ages.get(0).compareTo(pause) < 0
-                ? "pausing for " + GoDuration.format(pause) + " after the last repair of this member"
-                : null;
+        return ages.get(0).compareTo(pause) < 0 ? Obstacle.REPAIRED_RECENTLY.with(GoDuration.format(pause)) : null;
     }
 
     /** The time is that of another machine. One that lies in the future must not block for ever. */

@@ -7,19 +7,20 @@ import java.util.List;
 /**
  * A peer's response to a {@link ReplaceRequest}. Immutable.
  *
- * @param reason for WAIT and REMOVED: a text for the operator
+ * @param refusal for WAIT and REMOVED: why
  * @param identity for IDENTIFIED and JOIN: the IDs of the member that has asked
  * @param members for IDENTIFIED and JOIN: that member and all others. For READY: the other connected voters
  * @param directoryIds what the peer knows of data directories; may be empty
+ * @param idIsRemoved for WAIT: whether the peer has applied the removal of the ID in the request
  */
 public record ReplaceResponse(
-        Kind kind, String reason, MemberIdentity identity, List<Member> members, String directoryIds) {
-    public static final ReplaceResponse UNKNOWN = of(Kind.UNKNOWN, "");
-
-    /** Begins a reason. Members of other builds send and recognize this text, so it must not change. */
-    static final String NO_QUORUM = "no quorum without this member: ";
-
-    static final String NO_PEER = "no peer that can replace a member responds";
+        Kind kind,
+        Refusal refusal,
+        MemberIdentity identity,
+        List<Member> members,
+        String directoryIds,
+        boolean idIsRemoved) {
+    public static final ReplaceResponse UNKNOWN = of(Kind.UNKNOWN, Refusal.NONE);
 
     /** Of the responses in one round, the first kind counts. */
     public enum Kind {
@@ -27,9 +28,9 @@ public record ReplaceResponse(
         IDENTIFIED,
         /** The old ID is removed, and this one waits for an empty data directory. */
         JOIN,
-        /** To a check: the peer would grant the request, and has verified its store. */
+        /** To a dry run: the peer would grant the request, and has verified its store. */
         READY,
-        /** Not now. */
+        /** The peer cannot grant the request now. */
         WAIT,
         /** The member does not belong to the cluster, and no repair has removed it as far as this peer knows. */
         REMOVED,
@@ -41,12 +42,12 @@ public record ReplaceResponse(
         members = List.copyOf(members);
     }
 
-    /** Whether the peers may need the member that has asked for their quorum. */
-    boolean lacksQuorum() {
-        return reason.startsWith(NO_QUORUM) || reason.equals(NO_PEER);
+    /** Returns this response from a peer that has applied the removal of the ID, and knows these directories. */
+    ReplaceResponse afterRemoval(String knownDirectories) {
+        return new ReplaceResponse(kind, refusal, identity, members, knownDirectories, true);
     }
 
-    static ReplaceResponse of(Kind kind, String reason) {
-        return new ReplaceResponse(kind, reason, RepairRecord.NONE.identity(), List.of(), "");
+    static ReplaceResponse of(Kind kind, Refusal refusal) {
+        return new ReplaceResponse(kind, refusal, RepairRecord.NONE.identity(), List.of(), "", false);
     }
 }

@@ -17,13 +17,23 @@ import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.membership.Replaced;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
 import dev.cairn.member.repair.ReplaceResponse.Kind;
+import dev.cairn.member.repair.ReplacementMachine.Adding;
+import dev.cairn.member.repair.ReplacementMachine.Answered;
+import dev.cairn.member.repair.ReplacementMachine.Applied;
+import dev.cairn.member.repair.ReplacementMachine.Confirmed;
+import dev.cairn.member.repair.ReplacementMachine.Confirming;
+import dev.cairn.member.repair.ReplacementMachine.Dialled;
+import dev.cairn.member.repair.ReplacementMachine.Dialling;
+import dev.cairn.member.repair.ReplacementMachine.Disarming;
+import dev.cairn.member.repair.ReplacementMachine.Event;
+import dev.cairn.member.repair.ReplacementMachine.Failed;
+import dev.cairn.member.repair.ReplacementMachine.Removing;
+import dev.cairn.member.repair.ReplacementMachine.State;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.telemetry.metrics.RepairMetrics;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -34,9 +44,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The side of a repair that a healthy peer runs, whether it leads or not: it removes the member that asks, disarms its
- * CORRUPT alarm, and adds a learner in its place. Before each step it confirms with a quorum that it knows the current
- * membership, and derives the step from that alone. So it keeps no state between requests.
+ * The side of a repair that a healthy peer runs: it removes the member that asks, ends its alarms, and adds a learner in
+ * its place. This class turns away requests that need no look at the log, and runs a {@link ReplacementMachine} for
+ * each of the others.
  *
  * <p>Thread-safe; never blocks. It serves one request at a time, besides dry runs, and tells others to wait.
  */
@@ -46,6 +56,7 @@ public final class Replacements {
     /**
      * The parts of a running member that repairs use.
      *
+     * @param alarms returns the active alarms of a member
      * @param proposer has the permissions of root
      * @param difference see {@link HashComparison#difference}
      */
@@ -56,9 +67,9 @@ public final class Replacements {
             RaftGroup raft,
             ReadGate reads,
             PeerActivity peers,
-            Alarms alarms,
+            LongFunction<List<AlarmType>> alarms,
             Proposer proposer,
-            LongFunction<@Nullable String> difference,
+            LongFunction<@Nullable Refusal> difference,
             Host host,
             RepairMetrics metrics) {}
 
@@ -73,6 +84,9 @@ public final class Replacements {
         long wallClockMillis();
 
         String directoryIds();
+
+        /** Finds out whether this peer URL leads to the process with this token. Calls {@code reply} once, soon. */
+        void leadsTo(String url, String process, Consumer<Boolean> reply);
 
         void audit(String call, String subject, String outcome);
     }
@@ -97,39 +111,41 @@ public final class Replacements {
      * @param reply called once, on any thread; each step ends within the timeout of a request
      */
     public void serve(ReplaceRequest request, Predicate<Member> mayAsk, Consumer<ReplaceResponse> reply) {
+        Serving serving = new Serving(request, mayAsk, reply);
         long clusterId = request.identity().clusterId();
         Cluster.View view = parts.cluster().view();
         int connected = rules.sources(view, 0).size();
         if (clusterId != 0 && clusterId != local.clusterId()) {
-            String own = MemberIdentity.hex(clusterId);
-            reply.accept(refuse(request, "this member belongs to cluster " + own + ", but its peer does not"));
+            Refusal refusal = Obstacle.OTHER_CLUSTER.with(MemberIdentity.hex(clusterId));
+            logObjection(request, refusal);
+            reply.accept(ReplaceResponse.of(Kind.WAIT, refusal));
         } else if (!parts.status().hasLeader()) {
-            reply.accept(ReplaceResponse.of(Kind.WAIT, ReplaceResponse.NO_QUORUM + "the peer has no leader"));
+            serving.refuse(Obstacle.NO_QUORUM.with("the peer has no leader"));
         } else if (connected <= view.voters().size() / 2) {
-            // At once, because the member that asks may be needed for the quorum.
-            String count = connected + " of " + view.voters().size() + " voters are connected";
-            reply.accept(ReplaceResponse.of(Kind.WAIT, ReplaceResponse.NO_QUORUM + count));
+            // A read would wait for its timeout, while the member that asks may be needed for the quorum.
+            serving.refuse(
+                    Obstacle.NO_QUORUM.with(connected + " of " + view.voters().size() + " voters are connected"));
         } else if (!parts.config().allowReplacements()) {
-            reply.accept(refuse(request, "a peer has --allow-replacements=false"));
+            logObjection(request, Obstacle.FORBIDDEN.with());
+            serving.refuse(Obstacle.FORBIDDEN.with());
         } else if (request.mode() != Mode.REPLACE || busy.compareAndSet(false, true)) {
-            new Serving(request, mayAsk, reply).next();
+            serving.enter(new Confirming());
         } else {
-            reply.accept(ReplaceResponse.of(Kind.WAIT, "the peer is busy with another request for a repair"));
+            serving.refuse(Obstacle.PEER_IS_BUSY.with());
         }
     }
 
-    private ReplaceResponse refuse(ReplaceRequest request, String reason) {
+    private void logObjection(ReplaceRequest request, Refusal refusal) {
         metrics.refused.increment();
         LOG.atWarn()
                 .setMessage("repair: refused a request")
                 .addKeyValue("name", request.name())
-                .addKeyValue("reason", reason)
+                .addKeyValue("reason", refusal.text())
                 .log();
-        return ReplaceResponse.of(Kind.WAIT, reason);
     }
 
     /** One request. Its steps run one after the other, on the threads that complete them. */
-    private final class Serving {
+    private final class Serving implements ReplacementMachine.Checks {
         private final ReplaceRequest request;
         private final long oldId;
         private final Predicate<Member> mayAsk;
@@ -142,145 +158,71 @@ public final class Replacements {
             this.reply = reply;
         }
 
-        void next() {
-            parts.reads()
-                    .await(Completion.of(
-                            index -> step(parts.cluster().view()),
-                            error -> postpone(ReplaceResponse.NO_QUORUM + error.message())));
+        private void handle(State state, Event event) {
+            enter(new ReplacementMachine(local, request, this).step(state, event));
         }
 
-        private void step(Cluster.View view) {
-            Member subject = subject(view);
-            if (subject == null) {
-                end(ReplaceResponse.of(
-                        Kind.REMOVED, "no member has the peer URLs " + String.join(",", request.peerUrls())));
-                return;
-            }
-            String objection = objection(view, subject);
-            boolean present = view.member(subject.id()) != null;
-            boolean oldIsRemoved = view.removed().contains(oldId);
-            if (objection != null) {
-                end(refuse(request, objection));
-            } else if (subject.id() == oldId && subject.peerUrls().equals(request.peerUrls())) {
-                if (present) {
-                    remove(view, subject);
-                } else if (mayChange(view, subject, rules.successorRefusal(view, subject)) && !disarm()) {
-                    add(view, subject);
-                }
-            } else if (present && oldIsRemoved && !subject.started()) {
-                // The successor, whether a repair or an operator has added it.
-                if (request.mode() != Mode.REPLACE && isAlarmed()) {
-                    end(answer(Kind.READY, view, subject));
-                } else if (!disarm()) {
-                    end(answer(Kind.JOIN, view, subject));
-                }
-            } else if (oldIsRemoved && !wasReplaced(view)) {
-                end(ReplaceResponse.of(Kind.REMOVED, "member " + RepairRules.label(subject) + " has taken its place"));
+        void enter(State state) {
+            if (state instanceof Confirming) {
+                parts.reads()
+                        .await(Completion.of(
+                                index -> handle(
+                                        state,
+                                        new Confirmed(
+                                                parts.cluster().view(),
+                                                parts.alarms().apply(oldId))),
+                                error -> handle(state, new Failed(error))));
+            } else if (state instanceof Dialling dialling) {
+                dial(dialling, 0);
+            } else if (state instanceof Removing removing) {
+                remove(removing);
+            } else if (state instanceof Disarming disarming) {
+                disarm(disarming);
+            } else if (state instanceof Adding adding) {
+                add(adding);
             } else {
-                end(answer(Kind.IDENTIFIED, view, subject));
+                answer((Answered) state);
             }
         }
 
-        /** The member with the ID of the request, or else with its URLs. It may be a removed one without a successor. */
-        private @Nullable Member subject(Cluster.View view) {
-            List<Member> known = new ArrayList<>(view.members());
-            view.replaced().stream().filter(Replaced::vacant).forEach(vacancy -> known.add(vacancy.member()));
-            return known.stream()
-                    .filter(member -> member.id() == oldId)
-                    .findFirst()
-                    .or(() -> known.stream()
-                            .filter(member -> member.hasAnyOf(request.peerUrls()))
-                            .findFirst())
-                    .orElse(null);
+        private void dial(Dialling state, int index) {
+            host.leadsTo(state.urls().get(index), request.process(), reached -> {
+                if (reached || index + 1 == state.urls().size()) {
+                    handle(state, new Dialled(reached));
+                } else {
+                    dial(state, index + 1);
+                }
+            });
         }
 
-        private boolean wasReplaced(Cluster.View view) {
-            return view.replaced().stream().anyMatch(earlier -> earlier.member().id() == oldId);
-        }
-
-        /** Why the sender is not this member; null if it is. */
-        private @Nullable String objection(Cluster.View view, Member subject) {
-            String member = "member " + RepairRules.label(subject);
-            if (subject.id() == local.memberId()) {
-                return member + " is the peer that was asked";
-            }
-            if (subject.started() && !subject.name().equals(request.name())) {
-                return member + " has the name " + subject.name();
-            }
-            return mayAsk.test(named(view, subject)) ? null : "the peer certificate is not that of " + member;
-        }
-
-        /** A successor has no name until it starts, but its certificate may show only the name of its predecessor. */
-        private Member named(Cluster.View view, Member subject) {
-            if (subject.started()) {
-                return subject;
-            }
-            return view.replaced().stream()
-                    .filter(earlier ->
-                            earlier.member().started() && earlier.member().hasAnyOf(subject.peerUrls()))
-                    .max(Comparator.comparingLong(Replaced::atMillis))
-                    .map(earlier -> subject.withAttributes(earlier.member().name(), List.of()))
-                    .orElse(subject);
-        }
-
-        /** Ends the request unless the membership is to be changed now. */
-        private boolean mayChange(Cluster.View view, Member old, @Nullable String ruleRefusal) {
-            String obstacle = ruleRefusal != null ? ruleRefusal : host.replacementRefusal();
-            if (obstacle == null && request.mode() == Mode.COMPARE) {
-                obstacle = parts.difference().apply(old.id());
-            }
-            if (obstacle != null) {
-                postpone(obstacle);
-            } else if (request.mode() != Mode.REPLACE) {
-                end(answer(Kind.READY, view, old));
-            }
-            return obstacle == null && request.mode() == Mode.REPLACE;
-        }
-
-        private void remove(Cluster.View view, Member old) {
-            if (!mayChange(view, old, rules.removalRefusal(view, old, request.mode() != Mode.REPLACE))) {
-                return;
-            }
-            boolean staysLearner = old.learner() && !old.equals(RepairIds.awaitingPromotion(local.clusterId(), view));
-            Member described = new Member(old.id(), old.peerUrls(), staysLearner, old.name(), List.of());
-            ByteString context = new Replaced(described, host.wallClockMillis(), true).encode();
-            Completion<Cluster.View> then = then("MemberRemove", "removed a member", oldId, () -> {
+        private void remove(Removing state) {
+            ByteString context = new Replaced(state.old(), host.wallClockMillis(), true).encode();
+            Completion<Cluster.View> then = then(state, "MemberRemove", "removed a member", oldId, () -> {
                 metrics.memberRemoved.increment();
                 FailPoint.REPAIR_AFTER_REMOVE.hit();
             });
             parts.raft().change(ConfChangeType.REMOVE_NODE, oldId, context, then);
         }
 
-        private boolean isAlarmed() {
-            return parts.alarms().isActive(oldId, AlarmType.CORRUPT);
-        }
-
-        /** The alarm would stop the whole cluster, although the data that it is about has left. */
-        private boolean disarm() {
-            if (!isAlarmed()) {
-                return false;
-            }
+        private void disarm(Disarming state) {
+            String done = "disarmed a " + state.alarm() + " alarm";
             parts.proposer()
                     .propose(
-                            Alarms.proposal(AlarmRequest.AlarmAction.DEACTIVATE, oldId, AlarmType.CORRUPT),
-                            then("Alarm", "disarmed a CORRUPT alarm", oldId, metrics.alarmDisarmed::increment));
-            return true;
+                            Alarms.proposal(AlarmRequest.AlarmAction.DEACTIVATE, oldId, state.alarm()),
+                            then(state, "Alarm", done, oldId, metrics.alarmDisarmed::increment));
         }
 
-        private void add(Cluster.View view, Member old) {
-            long id = old.learner() || request.replica()
-                    ? RepairIds.forLearner(old.id())
-                    : RepairIds.forVoter(local.clusterId(), view);
-            // The learner publishes its name itself: a member with a name counts as started.
-            ByteString context = MemberFormat.encode(new Member(id, old.peerUrls(), true, "", List.of()));
-            Completion<Cluster.View> then = then("MemberAdd", "added a learner", id, () -> {
+        private void add(Adding state) {
+            long id = state.learner().id();
+            Completion<Cluster.View> then = then(state, "MemberAdd", "added a learner", id, () -> {
                 metrics.learnerAdded.increment();
                 FailPoint.REPAIR_AFTER_ADD.hit();
             });
-            parts.raft().change(ConfChangeType.ADD_LEARNER_NODE, id, context, then);
+            parts.raft().change(ConfChangeType.ADD_LEARNER_NODE, id, MemberFormat.encode(state.learner()), then);
         }
 
-        private <T> Completion<T> then(String call, String done, long memberId, Runnable after) {
+        /** Audits and logs the outcome of a proposal, and passes it to the machine. */
+        private <T> Completion<T> then(State state, String call, String done, long memberId, Runnable after) {
             String subject = MemberIdentity.hex(memberId) + " repair of " + request.name();
             return Completion.of(
                     result -> {
@@ -291,33 +233,63 @@ public final class Replacements {
                                 .addKeyValue("member-id", MemberIdentity.hex(memberId))
                                 .log();
                         after.run();
-                        next();
+                        handle(state, new Applied());
                     },
                     error -> {
                         host.audit(call, subject, error.message());
-                        postpone("a proposal of the peer has failed: " + error.message());
+                        handle(state, new Failed(error));
                     });
         }
 
-        private ReplaceResponse answer(Kind kind, Cluster.View view, Member subject) {
-            List<Member> members =
-                    new ArrayList<>(kind == Kind.READY ? rules.sources(view, subject.id()) : view.members());
-            if (kind != Kind.READY && !members.contains(subject)) {
-                members.add(subject);
+        private void answer(Answered state) {
+            if (state.isObjection()) {
+                logObjection(request, state.response().refusal());
             }
-            MemberIdentity identity = new MemberIdentity(local.clusterId(), subject.id());
-            return new ReplaceResponse(kind, "", identity, members, host.directoryIds());
-        }
-
-        private void postpone(String reason) {
-            end(ReplaceResponse.of(Kind.WAIT, reason));
-        }
-
-        private void end(ReplaceResponse answer) {
             if (request.mode() == Mode.REPLACE) {
                 busy.set(false);
             }
-            reply.accept(answer);
+            send(state.response());
+        }
+
+        void refuse(Refusal refusal) {
+            send(ReplaceResponse.of(Kind.WAIT, refusal));
+        }
+
+        /** A removal that this peer has applied is committed, so the peer can report it without a quorum. */
+        private void send(ReplaceResponse response) {
+            boolean removed = response.kind() == Kind.WAIT
+                    && parts.cluster().view().removed().contains(oldId);
+            reply.accept(removed ? response.afterRemoval(host.directoryIds()) : response);
+        }
+
+        @Override
+        public boolean isSender(Member member) {
+            return mayAsk.test(member);
+        }
+
+        @Override
+        public @Nullable Refusal refusal(Cluster.View view, Member old) {
+            Refusal byRules = view.member(old.id()) == null
+                    ? rules.successorRefusal(view, old)
+                    : rules.removalRefusal(view, old, request.mode() != Mode.REPLACE);
+            if (byRules != null) {
+                return byRules;
+            }
+            String own = host.replacementRefusal();
+            if (own != null) {
+                return Obstacle.OTHER.with(own);
+            }
+            return request.mode() == Mode.COMPARE ? parts.difference().apply(old.id()) : null;
+        }
+
+        @Override
+        public List<Member> sources(Cluster.View view, Member old) {
+            return rules.sources(view, old.id());
+        }
+
+        @Override
+        public String directoryIds() {
+            return host.directoryIds();
         }
     }
 }

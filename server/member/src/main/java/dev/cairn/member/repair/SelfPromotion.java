@@ -52,7 +52,7 @@ public final class SelfPromotion {
     private void promote(long begunNanos) {
         long lagMillis = TimeUnit.NANOSECONDS.toMillis(parts.host().clock().nanos() - begunNanos);
         boolean lags = lagMillis > parts.config().electionTimeoutMillis();
-        String obstacle = lags ? PENDING : parts.difference().apply(self);
+        Refusal obstacle = lags ? PENDING : parts.difference().apply(self);
         if (obstacle != null && !obstacle.equals(PENDING) && !logged) {
             logged = true;
             LOG.error("repair: this member stays a learner; {}", obstacle);

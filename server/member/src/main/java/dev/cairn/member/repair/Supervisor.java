@@ -6,13 +6,40 @@ import dev.cairn.files.FileFailures;
 import dev.cairn.member.api.RemovedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.corruption.Damage;
-import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairRecord.Step;
-import dev.cairn.member.repair.ReplaceResponse.Kind;
+import dev.cairn.member.repair.SupervisorAction.Do;
+import dev.cairn.member.repair.SupervisorAction.GiveUp;
+import dev.cairn.member.repair.SupervisorAction.MoveFiles;
+import dev.cairn.member.repair.SupervisorAction.RecordIdentity;
+import dev.cairn.member.repair.SupervisorAction.RecordMembers;
+import dev.cairn.member.repair.SupervisorAction.RecordRequest;
+import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
+import dev.cairn.member.repair.SupervisorAction.Wait;
+import dev.cairn.member.repair.SupervisorEvent.Approved;
+import dev.cairn.member.repair.SupervisorEvent.Directory;
+import dev.cairn.member.repair.SupervisorEvent.Failed;
+import dev.cairn.member.repair.SupervisorEvent.Fault;
+import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
+import dev.cairn.member.repair.SupervisorEvent.Identified;
+import dev.cairn.member.repair.SupervisorEvent.Loaded;
+import dev.cairn.member.repair.SupervisorEvent.Published;
+import dev.cairn.member.repair.SupervisorEvent.Refused;
+import dev.cairn.member.repair.SupervisorEvent.Rejected;
+import dev.cairn.member.repair.SupervisorEvent.Replaced;
+import dev.cairn.member.repair.SupervisorEvent.Started;
+import dev.cairn.member.repair.SupervisorEvent.Tick;
+import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
+import dev.cairn.member.repair.SupervisorState.Closed;
+import dev.cairn.member.repair.SupervisorState.Damaged;
+import dev.cairn.member.repair.SupervisorState.Ended;
+import dev.cairn.member.repair.SupervisorState.Running;
+import dev.cairn.member.repair.SupervisorState.Serving;
+import dev.cairn.member.repair.SupervisorState.Stopped;
+import dev.cairn.member.repair.SupervisorState.Unpublished;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.LostLogException;
@@ -30,16 +57,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a member, stops it for a repair, and starts it again. Confined to one thread, except for {@link #waitingFor}.
- *
- * <p>A repair begins for files that fail their own checksums, for a directory without data, and for one that
- * its own cluster has left behind. It is no verdict: unless the cluster replaces the member soon, the member is started
- * on its files again, as it would be without the flag. The files move only after the replacement.
+ * Runs a {@link SupervisorMachine}: it turns what the member, the files and the peers do into events, and performs the
+ * actions. It decides nothing. Confined to one thread, except for {@link #waitingFor}.
  */
 public final class Supervisor implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
-    private static final long MINUTE = 60 * SECOND;
+    private static final long TICK_NANOS = 3 * SECOND;
+    private static final long ROUND_POLL_NANOS = SECOND / 50;
 
     /** The term of the entries that founders write before there is a leader. */
     private static final long FOUNDING_TERM = 1;
@@ -80,49 +105,49 @@ public final class Supervisor implements Duty {
     private final ServerConfig config;
     private final RepairFiles files;
     private final Host host;
+    private final SupervisorMachine machine;
+    private final RefusalLog refusals = new RefusalLog();
+    private SupervisorState state = new Closed(null);
+
+    /** Equals {@code repair.json}. */
     private RepairRecord record = RepairRecord.NONE;
 
-    // At most one of these two is set.
+    // What the actions have opened. At most one of the first two is set.
     private @Nullable Run run;
     private @Nullable Pause pause;
-
-    private boolean serving;
-    private boolean over;
-    private @Nullable Throwable failure;
-
-    /** The wrong checksum that a run has found in the present files. */
-    private @Nullable String damage;
-
-    private String directoryIds = "";
     private @Nullable Repair round;
-    private int rounds;
-    private int identifications;
 
-    /** Whether the pause follows a run. The member can then start on its files, and may be needed for a quorum. */
-    private boolean hasRun;
+    /** When the next round begins; null if none is to begin. */
+    private @Nullable Long roundNanos;
 
-    private long startedNanos;
-    private long dueNanos;
-    private long pollNanos;
-
-    /** When the pause ends without a replacement; when the run no longer expects one that it has asked for earlier. */
-    private long limitNanos;
-
-    private long loggedNanos;
-    private volatile String waitingFor = "asking the peers";
+    private long tickNanos;
+    private long deadlineNanos;
 
     public Supervisor(ServerConfig config, RepairFiles files, Host host) {
         this.config = config;
         this.files = files;
         this.host = host;
+        machine = new SupervisorMachine(SupervisorMachine.Settings.of(config));
+        if (config.repairEmptyDataDir() && !config.autoRepair()) {
+            LOG.warn("--repair-empty-data-dir has no effect without --auto-repair");
+        }
     }
 
     /** False if this failure of a running member is certain to end it. */
     public static boolean mayRepair(ServerConfig config, Throwable failure) {
-        return isEnabled(config)
-                && (Damage.byChecksum(failure).isPresent()
-                        || Damage.cause(failure, LostLogException.class) != null
-                        || (failure instanceof RefusedDirectoryException refused && refused.neverServed()));
+        Fault fault = faultOf(failure);
+        return SupervisorMachine.Settings.of(config).repairs() && fault != Fault.OTHER;
+    }
+
+    private static Fault faultOf(Throwable failure) {
+        if (Damage.cause(failure, LostLogException.class) != null) {
+            return Fault.LOST_LOG;
+        }
+        if (Damage.byChecksum(failure).isPresent()) {
+            return Fault.CHECKSUM;
+        }
+        boolean isNew = failure instanceof RefusedDirectoryException refused && refused.neverServed();
+        return isNew ? Fault.REFUSED_AS_NEW : Fault.OTHER;
     }
 
     /** Whether a store holds data at its start. If it has never served, an operator has restored it on purpose. */
@@ -130,42 +155,39 @@ public final class Supervisor implements Duty {
         return store.appliedState().term() > FOUNDING_TERM || store.currentRevision() > 1;
     }
 
-    /** With {@code --force-new-cluster}, the operator has chosen these files as the only copy. */
-    private static boolean isEnabled(ServerConfig config) {
-        return config.autoRepair() && !config.forceNewCluster();
-    }
-
     /** Whether the member has ended for good. The host closes what is left of it. */
     public boolean isOver() {
-        return over;
+        return state instanceof Ended;
     }
 
     /** What has ended the member after its start; null if it was removed from its cluster. */
     public @Nullable Throwable failure() {
-        return failure;
+        return state instanceof Ended ended ? ended.failure() : null;
     }
 
+    /** The latest refusal, as a sentence. */
     public String waitingFor() {
-        return waitingFor;
+        return refusals.latest();
     }
 
     /** Also throws the failure of a start that no repair mends. To be called when a future of the run completes. */
     @Override
     public int doWork(long nowNanos) throws IOException, StartException, InterruptedException {
-        if (run != null) {
-            watch(run, nowNanos);
-        } else if (pause != null) {
-            ask(pause, nowNanos);
-        } else {
-            start(nowNanos);
+        SupervisorEvent event = observe(nowNanos);
+        if (event != null) {
+            handle(event, nowNanos);
         }
-        pollNanos = round != null ? nowNanos + SECOND / 50 : run == null && pause == null ? nowNanos : dueNanos;
+        long waitNanos = state instanceof Closed ? 0 : round != null ? ROUND_POLL_NANOS : SECOND;
+        if (roundNanos != null) {
+            waitNanos = Math.min(waitNanos, roundNanos - nowNanos);
+        }
+        deadlineNanos = state instanceof Serving ? tickNanos : nowNanos + waitNanos;
         return 0;
     }
 
     @Override
     public long nextDeadlineNanos() {
-        return pollNanos;
+        return deadlineNanos;
     }
 
     /** Ends the pause, if there is one. */
@@ -178,100 +200,176 @@ public final class Supervisor implements Duty {
         }
     }
 
-    private void start(long nowNanos) throws IOException, StartException, InterruptedException {
-        record = files.load();
-        if (config.forceNewCluster() && record.step().compareTo(Step.SETTING_ASIDE) >= 0) {
-            throw new StartException("--force-new-cluster is refused: a repair has replaced this member, and its files"
-                    + " may be in member/set-aside; see docs/lost-quorum.md#a-member-under-repair");
-        }
-        if (record.step() == Step.SETTING_ASIDE) {
-            pause = host.pause(false);
-            // Another process may have finished the step while it held the lock.
+    private @Nullable SupervisorEvent observe(long nowNanos) throws IOException {
+        if (state instanceof Closed) {
             record = files.load();
-            setAside(false);
-            return;
+            return new Loaded(record.step());
         }
+        if (state instanceof Stopped stopped) {
+            boolean sameVolume = files.servedIds().equals(stopped.request().directoryIds());
+            return sameVolume ? advanceRound(Objects.requireNonNull(pause).transport(), nowNanos) : new VolumeChanged();
+        }
+        return state instanceof Running ? observe(Objects.requireNonNull(run), nowNanos) : null;
+    }
+
+    private @Nullable SupervisorEvent observe(Run member, long nowNanos) throws IOException {
+        Throwable failure = member.failure().getNow(null);
+        if (failure != null || member.removed().isDone()) {
+            Fault fault = failure == null ? Fault.REMOVED : faultOf(failure);
+            return failed(fault, failure, member.used(), member.cluster().view().members());
+        }
+        if (state instanceof Unpublished) {
+            return member.published().isDone() ? new Published() : null;
+        }
+        if (nowNanos - tickNanos >= 0) {
+            tickNanos = nowNanos + TICK_NANOS;
+            return new Tick(member.damage().get());
+        }
+        return advanceRound(member.transport(), nowNanos);
+    }
+
+    private Failed failed(Fault fault, @Nullable Throwable failure, boolean used, List<Member> members)
+            throws IOException {
+        // A disk that has failed otherwise is not touched again.
+        boolean examines = config.autoRepair() && fault != Fault.OTHER;
+        String ids = examines ? files.servedIds() : "";
+        return new Failed(
+                fault, failure, new Directory(record, ids, used, members, examines ? files.moveRefusal() : null));
+    }
+
+    /** Begins a round when one is due, and returns its outcome when it has one. */
+    private @Nullable SupervisorEvent advanceRound(Repair.Transport transport, long nowNanos) throws IOException {
+        if (roundNanos != null && nowNanos - roundNanos >= 0) {
+            roundNanos = null;
+            round = new Repair(config, record, files.servedIds(), run != null, transport);
+        }
+        ReplaceResponse response = round == null ? null : round.advance();
+        if (response == null) {
+            return null;
+        }
+        round = null;
+        return switch (response.kind()) {
+            case IDENTIFIED -> new Identified(response.identity(), response.members());
+            case JOIN -> new Replaced(response.identity(), response.members(), response.directoryIds());
+            case REMOVED -> new Rejected(response.refusal());
+            case WAIT, UNKNOWN -> new Refused(response.refusal(), response.idIsRemoved());
+            case READY -> run == null ? new Refused(Obstacle.PEERS_DISAGREE.with(), false) : approved(run);
+        };
+    }
+
+    private Approved approved(Run member) throws IOException {
+        Refusal unfit = files.stopRefusal(member.snapshotBytes().getAsLong());
+        List<Member> members = member.cluster().view().members();
+        return new Approved(new Directory(record, files.servedIds(), member.used(), members, unfit));
+    }
+
+    private void handle(SupervisorEvent event, long nowNanos) throws IOException, StartException, InterruptedException {
+        SupervisorMachine.Transition transition = machine.step(state, event, nowNanos);
+        state = transition.next();
+        for (SupervisorAction action : transition.actions()) {
+            perform(action, nowNanos);
+        }
+    }
+
+    private void perform(SupervisorAction action, long nowNanos)
+            throws IOException, StartException, InterruptedException {
+        if (action instanceof Do simple) {
+            perform(simple, nowNanos);
+        } else if (action instanceof RecordMembers members) {
+            recordMembers(Objects.requireNonNull(run).cluster(), members.keepsRequest());
+        } else if (action instanceof RecordRequest request) {
+            recordRequest(request.record());
+        } else if (action instanceof RecordIdentity identity) {
+            save(identity.record());
+        } else if (action instanceof RecordSuccessor successor) {
+            recordSuccessor(successor.record());
+        } else if (action instanceof MoveFiles move) {
+            moveFiles(move.deletable());
+            handle(new FilesMoved(), nowNanos);
+        } else if (action instanceof Wait wait) {
+            host.metrics().postponed.increment();
+            String damage = state instanceof Damaged damaged
+                    ? damaged.damage()
+                    : record.reason().text();
+            refusals.report(wait.refusal(), damage, nowNanos);
+            roundNanos = nowNanos + SECOND;
+        } else {
+            LOG.warn("repair: impossible; {}", ((GiveUp) action).refusal());
+        }
+    }
+
+    private void perform(Do action, long nowNanos) throws IOException, StartException, InterruptedException {
+        switch (action) {
+            case START -> start(nowNanos);
+            case SERVE -> {
+                tickNanos = nowNanos;
+                Objects.requireNonNull(run).serve().run();
+            }
+            case STOP -> {
+                Run member = run;
+                run = null;
+                round = null;
+                if (member != null) {
+                    member.close().run();
+                }
+                pause = host.pause(true);
+            }
+            case LOCK -> {
+                pause = host.pause(false);
+                // Another process may have moved the files while it held the lock.
+                record = files.load();
+            }
+            case UNLOCK -> {
+                round = null;
+                roundNanos = null;
+                LOG.info("repair: opening the files");
+                onStop();
+            }
+            case ASK -> roundNanos = nowNanos;
+            case REFUSE_FORCED_START ->
+                throw new StartException("--force-new-cluster is refused: a repair has replaced this member, and its"
+                        + " files may be in member/set-aside; see docs/lost-quorum.md#a-member-under-repair");
+        }
+    }
+
+    private void start(long nowNanos) throws IOException, StartException, InterruptedException {
         try {
             run = host.start();
         } catch (IOException | StartException | RuntimeException e) {
             EmptiedDirectoryException emptied = Damage.cause(e, EmptiedDirectoryException.class);
-            // The cluster may have removed the member on its request. The start then fails for that reason.
-            boolean resumes = record.step() == Step.ASKING
-                    && (Damage.cause(e, RemovedMemberException.class) != null || files.isEmpty());
-            String reason = emptied != null
-                    ? emptied.getMessage()
-                    : Damage.byChecksum(e).orElse(resumes ? record.reason() : null);
-            if (!begin(reason, emptied == null ? List.of() : emptied.members(), nowNanos)) {
+            handle(failed(faultOfStart(e), e, true, emptied == null ? List.of() : emptied.members()), nowNanos);
+            if (isOver()) {
                 throw e;
             }
             return;
         }
         if (record.step() == Step.JOINING) {
+            // The start has changed the record.
             host.metrics().joined.increment();
             record = record.at(Step.NONE);
         }
-        serving = false;
-        startedNanos = nowNanos;
-        dueNanos = nowNanos;
-        limitNanos = nowNanos + MINUTE;
+        handle(new Started(), nowNanos);
     }
 
-    private void watch(Run member, long nowNanos) throws IOException, StartException, InterruptedException {
-        List<Member> seen = member.cluster().view().members();
-        boolean asked = record.step() == Step.ASKING;
-        Throwable thrown = member.failure().getNow(null);
-        if (thrown != null) {
-            damage = Damage.byChecksum(thrown).orElse(null);
-            boolean isNew = mayRepair(config, thrown) && (asked || !member.used());
-            String reason = damage == null && isNew ? "the peers refuse this new directory" : damage;
-            boolean isOlder = Damage.cause(thrown, LostLogException.class) != null;
-            over = !begin(isOlder ? outdated(member) : reason, seen, nowNanos);
-            failure = over ? thrown : null;
-        } else if (member.removed().isDone()) {
-            over = !begin(asked ? record.reason() : serving ? null : outdated(member), seen, nowNanos);
-        } else if (member.published().isDone() && (!serving || nowNanos - dueNanos >= 0)) {
-            serve(member, nowNanos);
-        } else if (nowNanos - dueNanos >= 0) {
-            dueNanos = nowNanos + SECOND;
+    private Fault faultOfStart(Exception failure) throws IOException {
+        if (Damage.byChecksum(failure).isPresent()) {
+            return Fault.CHECKSUM;
         }
+        if (Damage.cause(failure, RemovedMemberException.class) != null) {
+            return Fault.REMOVED;
+        }
+        // An empty member fails in various ways once the cluster has removed it on its request.
+        boolean isEmpty = Damage.cause(failure, EmptiedDirectoryException.class) != null
+                || (record.step() == Step.ASKING && files.isEmpty());
+        return isEmpty ? Fault.NO_DATA : Fault.OTHER;
     }
 
-    /** Null for files that have served without directory IDs: nothing shows that they are of the peers' cluster. */
-    private @Nullable String outdated(Run member) throws IOException {
-        String unused = member.used() ? null : "the cluster has left this new directory behind";
-        return files.servedIds().isEmpty() ? unused : RepairRecord.OUTDATED;
-    }
-
-    private void serve(Run member, long nowNanos) throws IOException, StartException, InterruptedException {
-        if (round == null) {
-            dueNanos = nowNanos + 3 * SECOND;
-            damage = damage == null ? member.damage().get() : damage;
-            maintain(member.cluster(), damage != null || nowNanos - limitNanos < 0);
-        }
-        if (!serving) {
-            serving = true;
-            member.serve().run();
-        }
-        if (damage == null || !isEnabled(config)) {
-            return;
-        }
-        dueNanos = nowNanos;
-        ReplaceResponse answer = advance(member.transport());
-        if (answer != null) {
-            long bytes = member.snapshotBytes().getAsLong();
-            String obstacle = answer.kind() == Kind.READY ? files.stopRefusal(bytes) : answer.reason();
-            if (obstacle != null || !begin(damage, record.members(), nowNanos)) {
-                postpone(Objects.requireNonNullElse(obstacle, "the repair cannot begin"), nowNanos);
-            }
-        }
-    }
-
-    /** Records the members, which a damaged store could not tell, and keeps the old files from filling the disk. */
-    private void maintain(Cluster cluster, boolean mayBeReplaced) {
-        boolean asked = mayBeReplaced && isEnabled(config) && record.step() == Step.ASKING;
+    /** Also keeps the files of an earlier repair from filling the disk. */
+    private void recordMembers(Cluster cluster, boolean keepsRequest) {
+        boolean asked = keepsRequest && record.step() == Step.ASKING;
         RepairRecord current = new RepairRecord(
                 asked ? Step.ASKING : Step.NONE,
-                asked ? record.reason() : "",
+                asked ? record.reason() : RepairReason.NONE,
                 cluster.identity(),
                 cluster.view().members());
         try {
@@ -286,142 +384,41 @@ public final class Supervisor implements Duty {
         }
     }
 
-    /** Closes the member and begins a pause, unless the reason is null or a repair is impossible. */
-    private boolean begin(@Nullable String reason, List<Member> seen, long nowNanos)
-            throws IOException, StartException, InterruptedException {
-        if (reason == null || !isEnabled(config)) {
-            return false;
-        }
-        List<Member> members = record.members().isEmpty() ? seen : record.members();
-        // The flags may name members that have left, so they count only if the member has never recorded its cluster.
-        boolean alone = members.size() <= 1
-                && (record.identity().memberId() != 0
-                        || config.initialPeerUrlsOfOthers().isEmpty());
-        String obstacle = alone ? "this member knows no other member" : files.moveRefusal();
-        if (obstacle != null) {
-            LOG.warn("repair: impossible; {}", obstacle);
-            return false;
-        }
-        Run member = run;
-        run = null;
-        round = null;
-        if (member != null) {
-            member.close().run();
-        }
-        directoryIds = files.servedIds();
-        pause = host.pause(directoryIds.isEmpty() || reason.equals(RepairRecord.OUTDATED));
+    private void recordRequest(RepairRecord request) throws IOException {
         if (record.step() != Step.ASKING) {
             host.metrics().begun.increment();
         }
-        save(new RepairRecord(Step.ASKING, reason, record.identity(), members));
+        save(request);
         LOG.atError()
                 .setMessage("repair: begun; this member asks for its replacement")
-                .addKeyValue("reason", reason)
+                .addKeyValue("reason", request.reason().text())
                 .log();
-        rounds = 0;
-        identifications = 0;
-        dueNanos = nowNanos;
-        hasRun = member != null;
-        boolean hasReadDamage =
-                member != null && damage != null && member.failure().isDone();
-        limitNanos = nowNanos + (!hasRun ? 30 : hasReadDamage ? 5 : 0) * SECOND;
-        return true;
     }
 
-    private void ask(Pause paused, long nowNanos) throws IOException {
-        // Other IDs: a volume has been mounted meanwhile.
-        if (!files.servedIds().equals(directoryIds) || (round == null && rounds > 1 && nowNanos - limitNanos >= 0)) {
-            reopen();
-            return;
-        }
-        if (nowNanos - dueNanos < 0) {
-            return;
-        }
-        ReplaceResponse answer = advance(paused.transport());
-        if (answer == null) {
-            return;
-        }
-        RepairRecord told = new RepairRecord(Step.ASKING, record.reason(), answer.identity(), answer.members());
-        if (answer.kind() == Kind.JOIN) {
-            FailPoint.REPAIR_BEFORE_SAVE_ID.hit();
-            // Before the record changes: after that, the directory may hold files of this repair.
-            files.clearSetAside(answer.identity().memberId());
-            LOG.atInfo()
-                    .setMessage("repair: the cluster has replaced this member")
-                    .addKeyValue(
-                            "old-member-id",
-                            MemberIdentity.hex(record.identity().memberId()))
-                    .addKeyValue(
-                            "local-member-id",
-                            MemberIdentity.hex(answer.identity().memberId()))
-                    .log();
-            save(told.at(Step.SETTING_ASIDE));
-            host.metrics().replaced.increment();
-            setAside(isContained(answer));
-        } else if (answer.kind() == Kind.IDENTIFIED && !told.equals(record)) {
-            save(told);
-            // Its own ID and its successor's are usual. Peers whose logs have diverged would alternate without end.
-            if (++identifications > 2) {
-                postpone("the peers disagree about the membership", nowNanos);
-            }
-        } else if (answer.kind() == Kind.REMOVED) {
-            LOG.warn("repair: refused; this member does not belong to the cluster: {}", answer.reason());
-            over = true;
-        } else {
-            postpone(answer.reason(), nowNanos);
-            // At most one start a second, because the member may fail again at once.
-            if (hasRun && answer.lacksQuorum() && nowNanos - startedNanos >= SECOND) {
-                reopen();
-            }
-        }
+    private void recordSuccessor(RepairRecord successor) throws IOException {
+        FailPoint.REPAIR_BEFORE_SAVE_ID.hit();
+        // Once the record has changed, set-aside may hold files of this repair.
+        files.clearSetAside(successor.identity().memberId());
+        LOG.atInfo()
+                .setMessage("repair: the cluster has replaced this member")
+                .addKeyValue(
+                        "old-member-id", MemberIdentity.hex(record.identity().memberId()))
+                .addKeyValue(
+                        "local-member-id",
+                        MemberIdentity.hex(successor.identity().memberId()))
+                .log();
+        save(successor);
+        host.metrics().replaced.increment();
     }
 
-    private void reopen() throws IOException {
-        LOG.info("repair: not granted so far; examining the files again");
-        round = null;
-        onStop();
-    }
-
-    /** Returns the outcome of the round when it has one. The next call begins another round. */
-    private @Nullable ReplaceResponse advance(Repair.Transport transport) throws IOException {
-        Repair asking = round == null ? new Repair(config, record, files.servedIds(), run != null, transport) : round;
-        ReplaceResponse answer = asking.advance();
-        round = answer == null ? asking : null;
-        return answer;
-    }
-
-    /** Whether the peer knows the member by these very files, which then hold a part of this cluster's history. */
-    private boolean isContained(ReplaceResponse answer) throws IOException {
-        // Sound files stay in any case: after --force-new-cluster they may hold writes that the cluster lacks.
-        return !record.isOutdated() && DirectoryIds.confirm(answer.directoryIds(), files.servedIds());
-    }
-
-    private void setAside(boolean contained) throws IOException {
+    private void moveFiles(boolean deletable) throws IOException {
         if (record.step() == Step.SETTING_ASIDE) {
-            files.setAside(contained);
+            files.setAside(deletable);
             save(record.at(Step.JOINING));
-            damage = null;
             host.metrics().setAside.increment();
             LOG.info("repair: set the old files aside");
             files.makeRoom();
         }
-        onStop();
-    }
-
-    private void postpone(String reason, long nowNanos) {
-        rounds++;
-        host.metrics().postponed.increment();
-        if (!reason.equals(waitingFor) || nowNanos - loggedNanos >= MINUTE) {
-            loggedNanos = nowNanos;
-            LOG.atWarn()
-                    .setMessage("repair: waiting")
-                    .addKeyValue("reason", reason)
-                    .addKeyValue("damage", damage == null ? record.reason() : damage)
-                    .addKeyValue("see", "docs/recovery.md#when-a-repair-waits")
-                    .log();
-        }
-        waitingFor = reason;
-        dueNanos = nowNanos + SECOND;
     }
 
     private void save(RepairRecord next) throws IOException {

@@ -1,9 +1,10 @@
 /**
  * The replacement of a member whose files are damaged or lost, by ordinary membership changes.
  *
- * <p>Read first: {@link dev.cairn.member.repair.Supervisor}, which starts the member and decides on a repair; {@link
- * dev.cairn.member.repair.Replacements}, with which a peer removes the old ID and adds a learner; and {@link
- * dev.cairn.member.repair.SelfPromotion}, with which that learner becomes a voter.
+ * <p>Read first the tables of {@link dev.cairn.member.repair.SupervisorMachine}, which starts the member and decides on
+ * a repair, and of {@link dev.cairn.member.repair.ReplacementMachine}, with which a peer removes the old ID and adds a
+ * learner. {@link dev.cairn.member.repair.Supervisor} and {@link dev.cairn.member.repair.Replacements} run them. With
+ * {@link dev.cairn.member.repair.SelfPromotion}, the learner becomes a voter.
  *
  * <p>Every step follows from the applied membership and from one file of the member, so each side may crash anywhere,
  * and any peer continues what another has begun.

@@ -8,7 +8,6 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
-import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
@@ -18,6 +17,8 @@ import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.AlarmResponse;
+import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -27,10 +28,12 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The real membership behind a log whose entries the test applies. Members have the IDs 1, 2, ...; 1 serves. */
@@ -47,10 +50,12 @@ final class FakeCluster implements RaftGroup, PeerActivity, MemberStatus, Replac
     String obstacle;
 
     @Nullable
-    String difference;
+    Refusal difference;
 
     String directoryIds = "";
     boolean allowed = true;
+    boolean dials = true;
+    private final Map<Long, List<AlarmType>> alarms = new HashMap<>();
     final RepairMetrics metrics = new Metrics().repair;
     long nanos;
     int learnersMax = 1;
@@ -79,9 +84,10 @@ final class FakeCluster implements RaftGroup, PeerActivity, MemberStatus, Replac
     }
 
     Replacements.Parts parts(Cluster member, ReadGate reads, String... flags) {
-        Proposer none = (request, completion) -> {
-            throw new AssertionError(request);
-        };
+        Proposer disarms = (request, completion) -> proposed.add(() -> {
+            alarmsOf(request.getAlarm().getMemberID()).remove(request.getAlarm().getAlarm());
+            completion.complete(AlarmResponse.getDefaultInstance());
+        });
         return new Replacements.Parts(
                 config(flags),
                 member,
@@ -89,8 +95,8 @@ final class FakeCluster implements RaftGroup, PeerActivity, MemberStatus, Replac
                 this,
                 reads,
                 this,
-                new Alarms(tables),
-                none,
+                id -> List.copyOf(alarmsOf(id)),
+                disarms,
                 id -> difference,
                 this,
                 metrics);
@@ -117,6 +123,11 @@ final class FakeCluster implements RaftGroup, PeerActivity, MemberStatus, Replac
     }
 
     @Override
+    public void leadsTo(String url, String process, Consumer<Boolean> reply) {
+        reply.accept(dials);
+    }
+
+    @Override
     public void audit(String call, String subject, String outcome) {
         audited.add(call + " " + subject + " " + outcome);
     }
@@ -127,6 +138,10 @@ final class FakeCluster implements RaftGroup, PeerActivity, MemberStatus, Replac
         } else {
             completion.fail(EtcdError.TIMEOUT);
         }
+    }
+
+    List<AlarmType> alarmsOf(long member) {
+        return alarms.computeIfAbsent(member, id -> new ArrayList<>());
     }
 
     void applyAll() {

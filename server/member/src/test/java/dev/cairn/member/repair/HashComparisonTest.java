@@ -41,7 +41,7 @@ class HashComparisonTest {
         assertThat(compareLater(3)).isNull();
         put(own, "right");
         put(other, "wrong");
-        assertThat(compareLater(3)).contains("differ at revision 2", "member 2");
+        assertThat(compareLater(3)).asString().contains("differ at revision 2", "member 2");
     }
 
     @Test
@@ -59,7 +59,7 @@ class HashComparisonTest {
             put(own, "value");
             assertThat(compareLater(3)).isEqualTo(PENDING);
         }
-        assertThat(compareLater(3)).contains("member 2 does not reach revision 2");
+        assertThat(compareLater(3)).asString().contains("member 2 does not reach revision 2");
     }
 
     @ParameterizedTest
@@ -79,7 +79,7 @@ class HashComparisonTest {
         assertThat(compareLater(2)).isEqualTo(PENDING);
     }
 
-    private @Nullable String compareLater(long repairedId) {
+    private @Nullable Refusal compareLater(long repairedId) {
         fake.nanos += TimeUnit.MINUTES.toNanos(1);
         return comparison.difference(repairedId);
     }

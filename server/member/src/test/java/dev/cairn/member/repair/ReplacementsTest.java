@@ -10,6 +10,7 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
 import dev.cairn.member.repair.ReplaceResponse.Kind;
+import dev.cairn.proto.etcdserverpb.AlarmType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ class ReplacementsTest {
 
     private static ReplaceRequest request(long member, long id, Mode mode) {
         return new ReplaceRequest(
-                new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false, mode);
+                new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false, mode, "token");
     }
 
     private ReplaceResponse ask(ReplaceRequest request, Predicate<Member> mayAsk) {
@@ -44,14 +45,14 @@ class ReplacementsTest {
 
     private void assertWaits(ReplaceResponse answer, String reason, long stillMember) {
         assertThat(answer.kind()).isEqualTo(Kind.WAIT);
-        assertThat(answer.reason()).contains(reason);
+        assertThat(answer.refusal().text()).contains(reason);
         assertThat(fake.cluster.view().member(stillMember)).isNotNull();
     }
 
     /** Repairs the member to the end; returns its new ID. */
     private long repair(long member, long id) {
         ReplaceResponse answer = ask(member, id);
-        assertThat(answer.kind()).as(answer.reason()).isEqualTo(Kind.JOIN);
+        assertThat(answer.kind()).as(answer.refusal().text()).isEqualTo(Kind.JOIN);
         long successor = answer.identity().memberId();
         fake.cluster.updateAttributes(successor, "m" + member, List.of());
         fake.cluster.promote(successor);
@@ -107,6 +108,35 @@ class ReplacementsTest {
     }
 
     @Test
+    void shouldPassNoDryRunOfAMemberThatItCannotDial() {
+        fake.dials = false;
+
+        assertWaits(ask(request(3, 3, Mode.CHECK), any -> true), "cannot dial " + urls(3).get(0), 3);
+    }
+
+    @Test
+    void shouldEndAllAlarmsOfTheOldMemberAndNoOthers() {
+        fake.alarmsOf(3).addAll(List.of(AlarmType.CORRUPT, AlarmType.NOSPACE));
+        fake.alarmsOf(2).add(AlarmType.NOSPACE);
+
+        assertThat(ask(3, 3).kind()).isEqualTo(Kind.JOIN);
+
+        assertThat(fake.alarmsOf(3)).isEmpty();
+        assertThat(fake.alarmsOf(2)).containsExactly(AlarmType.NOSPACE);
+    }
+
+    @Test
+    void shouldReportAnAppliedRemovalWithoutAQuorum() {
+        fake.quorum = false;
+        assertThat(ask(3, 3).idIsRemoved()).isFalse();
+        fake.quorum = true;
+        removeOnly();
+        fake.quorum = false;
+
+        assertThat(ask(3, 3).idIsRemoved()).isTrue();
+    }
+
+    @Test
     void shouldAuditEachChange() {
         String successor = MemberIdentity.hex(ask(3, 3).identity().memberId());
 
@@ -156,7 +186,7 @@ class ReplacementsTest {
         assertWaits(ask(2, 3), "has the name m3", 3);
         assertWaits(ask(1, 1), "the peer that was asked", 1);
         assertWaits(
-                ask(new ReplaceRequest(new MemberIdentity(5, 3), "m3", urls(3), false, Mode.REPLACE), any -> true),
+                ask(new ReplaceRequest(new MemberIdentity(5, 3), "m3", urls(3), false, Mode.REPLACE, ""), any -> true),
                 "belongs to cluster 5",
                 3);
     }
@@ -210,7 +240,7 @@ class ReplacementsTest {
         fake.applyAll();
 
         assertThat(answers).extracting(ReplaceResponse::kind).containsExactly(Kind.JOIN, Kind.WAIT);
-        assertThat(ask(5, 5).reason()).contains("is being repaired");
+        assertThat(ask(5, 5).refusal().text()).contains("is being repaired");
         assertThat(fake.cluster.view().members()).filteredOn(Member::learner).hasSize(1);
         repair(4, 4);
         repair(5, 5);
@@ -281,7 +311,7 @@ class ReplacementsTest {
         lagNanos.set(0);
         promotion.check(false);
         new SelfPromotion(fake.parts(own, reads, "--replica")).check(true);
-        fake.difference = "the hashes differ";
+        fake.difference = Obstacle.HASHES_DIFFER.with(1, 2);
         promotion.check(true);
         assertThat(fake.proposed).isEmpty();
 

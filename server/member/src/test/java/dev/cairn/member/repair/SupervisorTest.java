@@ -11,6 +11,7 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.Replaced;
 import dev.cairn.member.repair.RepairRecord.Step;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
 import dev.cairn.mvcc.DamagedStoreException;
@@ -44,6 +45,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     private @Nullable ReplaceResponse secondPeer = ReplaceResponse.UNKNOWN;
     private boolean firstPeerIsEarlier;
     private boolean ownsUrl = true;
+    private boolean repairsEmpty = true;
     private long freeBytes = Long.MAX_VALUE;
     private long nowNanos;
 
@@ -89,6 +91,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         running = null;
         ServerConfig config = FakeCluster.config(
                 "--auto-repair",
+                "--repair-empty-data-dir=" + repairsEmpty,
                 "--force-new-cluster=" + forced,
                 "--name=m3",
                 "--initial-advertise-peer-urls=" + urls(3).get(0),
@@ -155,7 +158,12 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Override
-    public void leadsHere(String url, Consumer<Boolean> reply) {
+    public String token() {
+        return "token";
+    }
+
+    @Override
+    public void leadsTo(String url, String process, Consumer<Boolean> reply) {
         reply.accept(ownsUrl);
     }
 
@@ -210,10 +218,11 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     void shouldAskOnceASecondWhileThePeersDisagreeAboutItsId() throws Exception {
         secondPeer = new ReplaceResponse(
                 ReplaceResponse.Kind.IDENTIFIED,
-                "",
+                Refusal.NONE,
                 new MemberIdentity(FakeCluster.ID, 9),
                 fake.cluster.view().members(),
-                SAME_HISTORY);
+                SAME_HISTORY,
+                false);
 
         Supervisor supervisor = run(process(), 100);
         assertThat(supervisor.waitingFor()).contains("disagree");
@@ -249,7 +258,8 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         copySample("asking.json");
         fake.newPeer()
                 .serve(
-                        new ReplaceRequest(new MemberIdentity(FakeCluster.ID, 3), "m3", urls(3), false, Mode.REPLACE),
+                        new ReplaceRequest(
+                                new MemberIdentity(FakeCluster.ID, 3), "m3", urls(3), false, Mode.REPLACE, ""),
                         any -> true,
                         answer -> {});
         fake.applyAll();
@@ -344,7 +354,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
 
     @Test
     void shouldWaitUntilEveryConnectedVoterAgrees() throws Exception {
-        secondPeer = ReplaceResponse.of(ReplaceResponse.Kind.WAIT, "its files are damaged too");
+        secondPeer = ReplaceResponse.of(ReplaceResponse.Kind.WAIT, Obstacle.decode("its files are damaged too"));
         Supervisor supervisor = run(process(), 30);
         assertThat(supervisor.waitingFor()).contains("damaged too");
         secondPeer = null;
@@ -372,6 +382,44 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Test
+    void shouldNotTakeANewDirectoryForALostDiskUnlessItIsToldTo() throws Exception {
+        repairsEmpty = false;
+        writeFiles("old", false);
+        startFailure = new EmptiedDirectoryException(fake.cluster.view().members());
+
+        assertThatThrownBy(() -> run(process(), 30)).isSameAs(startFailure);
+        assertThat(asked).isEmpty();
+    }
+
+    @Test
+    void shouldKeepServingAndVotingWhileNoStoreCouldReachIt() throws Exception {
+        startFailure = null;
+        scrubFinding = "a checksum";
+        fake.dials = false;
+
+        assertThat(run(process(), 50).waitingFor()).contains("cannot dial");
+        assertThat(starts).isOne();
+        assertUntouched();
+    }
+
+    /** Together with a voter that was put back to an older copy, the files could elect a leader of another membership. */
+    @Test
+    void shouldNotOpenItsFilesAgainOnceAPeerHasAppliedItsRemoval() throws Exception {
+        startFailure = null;
+        Supervisor supervisor = run(process(), 3);
+        fake.cluster.remove(3, new Replaced(new Member(3, urls(3), false, "m3", List.of()), 0, true).encode());
+        fake.quorum = false;
+
+        Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
+        run(supervisor, 600);
+        assertThat(starts).isOne();
+
+        fake.quorum = true;
+        run(supervisor, 30);
+        assertReplaced();
+    }
+
+    @Test
     void shouldNotGiveTheIdOfASuccessorToAStrayProcess() throws Exception {
         copySample("asking.json");
         writeFiles("new", false);
@@ -385,9 +433,9 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
 
     @Test
     void shouldNotRemoveAStoppedMemberWhileTheVotersDiffer() throws Exception {
-        fake.difference = "the hashes differ";
+        fake.difference = Obstacle.HASHES_DIFFER.with(1, 2);
         Supervisor supervisor = run(process(), 30);
-        assertThat(supervisor.waitingFor()).isEqualTo(fake.difference);
+        assertThat(supervisor.waitingFor()).isEqualTo(String.valueOf(fake.difference));
         assertUntouched();
 
         fake.difference = null;
@@ -419,8 +467,8 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         Supervisor supervisor = process();
         assertThat(run(supervisor, 50).waitingFor()).contains("no room for a learner");
         fake.learnersMax = 2;
-        fake.difference = "the hashes differ";
-        assertThat(run(supervisor, 30).waitingFor()).isEqualTo(fake.difference);
+        fake.difference = Obstacle.HASHES_DIFFER.with(1, 2);
+        assertThat(run(supervisor, 30).waitingFor()).isEqualTo(String.valueOf(fake.difference));
         fake.difference = null;
         // Enough for the compressed file, but not for the snapshot.
         freeBytes = 1L << 30;
@@ -470,12 +518,12 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     @Test
     void shouldShortenThePauseAfterAFailedReadOnlyWithoutAQuorum() throws Exception {
         startFailure = null;
-        fake.difference = "the hashes differ";
+        fake.difference = Obstacle.HASHES_DIFFER.with(1, 2);
         Supervisor supervisor = run(process(), 2);
         Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
         run(supervisor, 45);
         assertThat(running).isNull();
-        run(supervisor, 15);
+        run(supervisor, 20);
 
         fake.quorum = false;
         Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
@@ -553,7 +601,8 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     @Test
     void shouldNotBeginInTheLastMemberOfACluster() throws IOException {
         Member self = new Member(3, urls(3), false, "m3", List.of());
-        files().save(new RepairRecord(Step.NONE, "", new MemberIdentity(FakeCluster.ID, 3), List.of(self)));
+        files().save(new RepairRecord(
+                Step.NONE, RepairReason.NONE, new MemberIdentity(FakeCluster.ID, 3), List.of(self)));
 
         assertThatThrownBy(() -> run(process(), 1)).isSameAs(startFailure);
     }
@@ -562,7 +611,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     void shouldReadOrIgnoreEveryDamagedRecord() throws IOException {
         RepairRecord record = new RepairRecord(
                 Step.ASKING,
-                "a \"reason\"",
+                RepairReason.damage("a \"reason\""),
                 new MemberIdentity(-1, -2),
                 fake.cluster.view().members());
         files().save(record);

@@ -198,6 +198,11 @@ public final class ClientPort {
         metricsGate.open();
     }
 
+    /** The budget of the connections, their streams and their requests. */
+    public RequestMemory memory() {
+        return memory;
+    }
+
     /** Starts to serve all URLs, including connections that were accepted before. */
     public void serve() {
         serveMetrics();

@@ -1,0 +1,117 @@
+package dev.cairn.admin.diagnosis;
+
+import dev.cairn.proto.cairnpb.Diagnosis.Detail;
+import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.WrongAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** Findings from comparing the members' settings, versions and addresses. Stateless. */
+final class SettingRules {
+    private SettingRules() {}
+
+    /** A caller without a login learns only that settings differ. Nobody learns the fingerprint of a key. */
+    static List<Finding.Builder> findings(Examination cluster, Detail detail) {
+        List<Finding.Builder> findings = new ArrayList<>();
+        for (SharedSetting setting : SharedSetting.values()) {
+            Map<String, List<MemberOverview>> groups =
+                    groups(cluster, member -> Examination.vitals(member).getSettingsOrDefault(setting.flag(), ""));
+            if (groups.size() > 1) {
+                findings.add(difference(setting, groups, detail));
+            }
+        }
+        Map<String, List<MemberOverview>> versions = groups(cluster, SettingRules::version);
+        if (versions.size() > 1) {
+            findings.add(FindingKind.DIFFERENT_VERSIONS
+                    .finding(Severity.NOTICE, "The members run different versions")
+                    .addAllEvidence(facts(versions, UnaryOperator.identity())));
+        }
+        for (MemberOverview member : cluster.members()) {
+            Examination.vitals(member).getWrongAddressesList().stream()
+                    .filter(address -> !address.getOfPeers() || isUnreached(cluster, member))
+                    .forEach(address -> findings.add(wrongAddress(member, address, detail)));
+        }
+        sharedClientUrls(cluster).forEach(findings::add);
+        return findings;
+    }
+
+    private static String version(MemberOverview member) {
+        if (!Examination.responds(member)) {
+            return "";
+        }
+        return member.hasReport() ? "Cairn " + member.getReport().getRelease() : "etcd " + member.getVersion();
+    }
+
+    /** The members by their value, without those whose value is empty. */
+    private static Map<String, List<MemberOverview>> groups(
+            Examination cluster, Function<MemberOverview, String> value) {
+        return cluster.members().stream()
+                .filter(member -> !value.apply(member).isEmpty())
+                .collect(Collectors.groupingBy(value, LinkedHashMap::new, Collectors.toList()));
+    }
+
+    private static Finding.Builder difference(
+            SharedSetting setting, Map<String, List<MemberOverview>> groups, Detail detail) {
+        Severity severity = setting.effect.isEmpty() ? Severity.NOTICE : Severity.WARNING;
+        if (detail == Detail.PUBLIC) {
+            return FindingKind.DIFFERENT_SETTINGS
+                    .finding(severity, "The members have different settings")
+                    .addEvidence("log in to see which");
+        }
+        List<String> values = List.copyOf(groups.keySet());
+        UnaryOperator<String> shown = value -> setting == SharedSetting.AUTH_TOKEN && value.contains(" ")
+                ? value.substring(0, value.indexOf(' ')) + " with key " + (values.indexOf(value) + 1)
+                : value;
+        Finding.Builder finding = FindingKind.DIFFERENT_SETTINGS
+                .finding(severity, "The members differ in --" + setting.flag())
+                .addAllEvidence(facts(groups, shown));
+        return setting.effect.isEmpty() ? finding : finding.addEvidence(setting.effect);
+    }
+
+    private static List<String> facts(Map<String, List<MemberOverview>> groups, UnaryOperator<String> shown) {
+        return groups.entrySet().stream()
+                .map(group -> names(group.getValue()) + ": " + shown.apply(group.getKey()))
+                .toList();
+    }
+
+    private static String names(List<MemberOverview> members) {
+        return members.stream().map(Texts::name).collect(Collectors.joining(", "));
+    }
+
+    /** The links show whether a peer URL works, so a mismatch only explains one that does not. */
+    private static boolean isUnreached(Examination cluster, MemberOverview member) {
+        return cluster.members().stream()
+                .flatMap(other -> Examination.vitals(other).getLinksList().stream())
+                .anyMatch(link -> link.getMember() == member.getId() && Examination.isBroken(link));
+    }
+
+    private static Finding.Builder wrongAddress(MemberOverview member, WrongAddress address, Detail detail) {
+        String kind = address.getOfPeers() ? "peer" : "client";
+        return FindingKind.WRONG_ADDRESS
+                .finding(
+                        address.getOfPeers() || address.getCertain() ? Severity.WARNING : Severity.NOTICE,
+                        "Member " + Texts.name(member) + " does not listen on its advertised " + kind + " URL")
+                .addMembers(member.getId())
+                .addEvidence(detail == Detail.PUBLIC ? "log in to see the URLs" : address.getDetail());
+    }
+
+    /** A name may be that of a load balancer. A loopback address cannot be, and is the default. */
+    private static List<Finding.Builder> sharedClientUrls(Examination cluster) {
+        return groups(cluster, member -> String.join(",", member.getClientUrlsList())).entrySet().stream()
+                .filter(group -> group.getValue().size() > 1)
+                .map(group -> FindingKind.WRONG_ADDRESS
+                        .finding(
+                                Addresses.isLocalOnly(group.getKey()) ? Severity.WARNING : Severity.NOTICE,
+                                "Several members advertise the same client URL")
+                        .addEvidence(names(group.getValue()) + ": " + group.getKey())
+                        .addEvidence("clients that take their endpoints from the member list miss a member"))
+                .toList();
+    }
+}

@@ -1,0 +1,295 @@
+package dev.cairn.member.identity;
+
+import dev.cairn.member.identity.DirectoryIdFile.Content;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides with which peers a member exchanges Raft messages, and when the member must stop. It is a function from a
+ * state and an event to the next state, without files, threads or a clock. {@link DirectoryGuard} runs it. Immutable.
+ *
+ * <h2>Admission</h2>
+ *
+ * Two members that meet present their {@link DirectoryIds}. Both see the same two lists, so both decide alike, without a
+ * quorum. The first row that applies counts.
+ *
+ * <pre>
+ * the two lists show that                                      verdict           the peer counts as
+ * this member is Refused, or the peer has this member's ID     IGNORED
+ * the peer is of another founding                              OTHER_FOUNDING    foreign; as below if it has another ID
+ * the peer knows this member by another directory              OWN_ID_DIFFERS    having another ID
+ * this member knows the peer by another directory              PEER_ID_DIFFERS
+ * nothing is in conflict                                       ADMITTED
+ * </pre>
+ *
+ * A member learns the IDs that an admitted peer knows, and nothing from the others. So a restored cluster stays clear of
+ * the old one. The members that {@code --force-new-cluster} has left behind are of another founding, but their
+ * directories are known, so they do not count as foreign. A member with that flag is never refused.
+ *
+ * <h2>Transitions</h2>
+ *
+ * A pair that is not listed changes no state.
+ *
+ * <pre>
+ * state      event      condition                                                         next state
+ * New        Met        the peer has another ID for this member, and is not removed       Refused
+ *            Met        the foreign members are at least two, and as many as a quorum     Refused
+ *            Published                                                                    OnTrial
+ * OnTrial    Met        the peer has another ID for this member, and is not removed       Refused
+ *            Tick       3 s after the first tick; a learner does not wait                 Accepted
+ * Restarted  Met        a majority of the voters have another ID for this member          Refused
+ *            Met        the foreign members are at least two, and as many as a quorum     Refused
+ *            Published                                                                    Accepted
+ * Accepted   Met        a majority of the voters have another ID for this member          Refused
+ * </pre>
+ *
+ * A process begins in Restarted if its directory has been Accepted before, and otherwise in New. In OnTrial and
+ * Accepted, a member without a founding ID chooses one as soon as it knows the directories of all published members.
+ *
+ * <h2>Invariants</h2>
+ *
+ * {@link #step} checks these after each transition.
+ *
+ * <ol>
+ *   <li>Refused is final, and admits nobody.
+ *   <li>The ID of the member's own directory never changes.
+ *   <li>A peer that is not admitted changes no directory ID.
+ *   <li>A directory that has served stays so, and only the end of a trial makes it so.
+ * </ol>
+ */
+final class GuardMachine {
+    /**
+     * How long a member serves before its directory counts as accepted. A member that founds a cluster alone is its own
+     * quorum; the members of the cluster that it has forgotten need this time to dial it.
+     */
+    static final long TRIAL_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /**
+     * What a member knows of directories, and who disagrees. Both sets are sorted, and are never changed.
+     *
+     * @param peersWithOtherId the peers that know this member by another directory
+     */
+    record Knowledge(DirectoryIds ids, Set<Long> peersWithOtherId, Set<Long> peersOfOtherFounding) {
+        Knowledge withIds(DirectoryIds other) {
+            return new Knowledge(other, peersWithOtherId, peersOfOtherFounding);
+        }
+    }
+
+    sealed interface State {
+        Knowledge known();
+
+        /** Whether a quorum has accepted the directory, in this process or an earlier one. */
+        default boolean served() {
+            return this instanceof Restarted
+                    || this instanceof Accepted
+                    || (this instanceof Refused refused && refused.hadServed());
+        }
+    }
+
+    /** The directory has never served, and the member has no quorum yet. */
+    record New(Knowledge known) implements State {}
+
+    /**
+     * The member serves from this directory for the first time.
+     *
+     * @param endNanos null before the first tick
+     */
+    record OnTrial(Knowledge known, @Nullable Long endNanos) implements State {}
+
+    /** The directory has served in an earlier process, and the member has no quorum yet. */
+    record Restarted(Knowledge known) implements State {}
+
+    /** The member serves, and a quorum has accepted its directory. */
+    record Accepted(Knowledge known) implements State {}
+
+    /** The member must stop. */
+    record Refused(Knowledge known, boolean hadServed) implements State {}
+
+    /** Each event has the membership that the member has applied. */
+    sealed interface Event {
+        Cluster.View view();
+    }
+
+    /** A peer has presented its IDs. */
+    record Met(DirectoryIds theirs, Cluster.View view) implements Event {}
+
+    /** The member has been published through the log, which takes a quorum. */
+    record Published(Cluster.View view) implements Event {}
+
+    record Tick(long nowNanos, Cluster.View view) implements Event {}
+
+    /** What to do with the peer. IGNORED also stands for the events without one. */
+    enum Verdict {
+        ADMITTED,
+        OTHER_FOUNDING,
+        OWN_ID_DIFFERS,
+        PEER_ID_DIFFERS,
+        IGNORED
+    }
+
+    record Transition(State next, Verdict verdict) {}
+
+    private final boolean forced;
+
+    /** @param forced whether the member is forced to be a cluster of its own, and so is about to remove its peers */
+    GuardMachine(boolean forced) {
+        this.forced = forced;
+    }
+
+    static State initial(Content found) {
+        Knowledge known = new Knowledge(found.ids(), Set.of(), Set.of());
+        return found.served() ? new Restarted(known) : new New(known);
+    }
+
+    /** @throws IllegalStateException if an invariant is broken */
+    Transition step(State state, Event event) {
+        Transition transition;
+        if (state instanceof Refused) {
+            transition = new Transition(state, Verdict.IGNORED);
+        } else if (event instanceof Met met) {
+            transition = met(state, met.theirs(), met.view());
+        } else {
+            State next = event instanceof Tick tick ? ticked(state, tick) : published(state);
+            transition = new Transition(withFounding(next, event.view()), Verdict.IGNORED);
+        }
+        checkInvariants(state, event, transition);
+        return transition;
+    }
+
+    private Transition met(State state, DirectoryIds theirs, Cluster.View view) {
+        Knowledge before = state.known();
+        DirectoryIds ours = before.ids();
+        long peer = theirs.owner();
+        if (peer == ours.owner()) {
+            return new Transition(state, Verdict.IGNORED);
+        }
+        boolean removed = view.removed().contains(peer);
+        boolean isMember = view.member(peer) != null;
+        // A new founding has the member IDs of the first one, which may have been removed since.
+        boolean foreign = ours.isForeignTo(theirs) && !ours.recognizes(theirs) && (isMember || removed);
+        // A member that has never served may not have applied its membership yet.
+        boolean hasOtherId = theirs.contradicts(ours) && !removed && !forced && (isMember || !state.served());
+        Verdict verdict = verdict(ours, theirs);
+        // The view may lag behind the log, and go back in a crash. So members are added before it has them, and are
+        // kept after their removal.
+        DirectoryIds learned = verdict != Verdict.ADMITTED
+                ? ours
+                : ours.with(theirs, member -> !view.removed().contains(member), member -> view.member(member) != null);
+        Knowledge known = new Knowledge(
+                learned,
+                with(before.peersWithOtherId(), peer, hasOtherId),
+                with(before.peersOfOtherFounding(), peer, foreign));
+        boolean refused = (hasOtherId && (!state.served() || isOutvoted(known, view)))
+                || (foreign && !isPublished(state) && !forced && isOutnumbered(known, view));
+        return new Transition(refused ? new Refused(known, state.served()) : with(state, known), verdict);
+    }
+
+    private static Verdict verdict(DirectoryIds ours, DirectoryIds theirs) {
+        if (ours.isForeignTo(theirs)) {
+            return Verdict.OTHER_FOUNDING;
+        }
+        if (theirs.contradicts(ours)) {
+            return Verdict.OWN_ID_DIFFERS;
+        }
+        return ours.contradicts(theirs) ? Verdict.PEER_ID_DIFFERS : Verdict.ADMITTED;
+    }
+
+    private static boolean isOutvoted(Knowledge known, Cluster.View view) {
+        List<Member> voters = view.voters();
+        return voters.stream()
+                        .filter(voter -> known.peersWithOtherId().contains(voter.id()))
+                        .count()
+                > voters.size() / 2;
+    }
+
+    private static boolean isOutnumbered(Knowledge known, Cluster.View view) {
+        return known.peersOfOtherFounding().size() > Math.max(1, view.voters().size() / 2);
+    }
+
+    /** The set is bounded by the members, since a peer that is none refuses only a member that has never served. */
+    private static Set<Long> with(Set<Long> peers, long peer, boolean contained) {
+        if (peers.contains(peer) == contained) {
+            return peers;
+        }
+        Set<Long> changed = new TreeSet<>(Long::compareUnsigned);
+        changed.addAll(peers);
+        if (!changed.remove(peer)) {
+            changed.add(peer);
+        }
+        return changed;
+    }
+
+    private static State published(State state) {
+        if (state instanceof New) {
+            return new OnTrial(state.known(), null);
+        }
+        return state instanceof Restarted ? new Accepted(state.known()) : state;
+    }
+
+    private static State ticked(State state, Tick tick) {
+        if (!(state instanceof OnTrial trial)) {
+            return state;
+        }
+        Long endNanos = trial.endNanos();
+        if (endNanos != null) {
+            return tick.nowNanos() - endNanos >= 0 ? new Accepted(trial.known()) : trial;
+        }
+        // A learner is no part of the quorum that has accepted it.
+        Member self = tick.view().member(trial.known().ids().owner());
+        return new OnTrial(trial.known(), tick.nowNanos() + (self != null && self.learner() ? 0 : TRIAL_NANOS));
+    }
+
+    /**
+     * Waits for the directories of all members that were published. Any of them may have chosen already, and two
+     * choices count as one founding only if they have a directory in common.
+     */
+    private static State withFounding(State state, Cluster.View view) {
+        DirectoryIds ours = state.known().ids();
+        boolean chooses = isPublished(state)
+                && ours.founding() == 0
+                && view.members().stream()
+                        .allMatch(member -> member.clientUrls().isEmpty() || ours.knows(member.id()));
+        return chooses
+                ? with(state, state.known().withIds(ours.founded(member -> view.member(member) != null)))
+                : state;
+    }
+
+    private static boolean isPublished(State state) {
+        return state instanceof OnTrial || state instanceof Accepted;
+    }
+
+    private static State with(State state, Knowledge known) {
+        if (state instanceof New) {
+            return new New(known);
+        }
+        if (state instanceof OnTrial trial) {
+            return new OnTrial(known, trial.endNanos());
+        }
+        return state instanceof Restarted ? new Restarted(known) : new Accepted(known);
+    }
+
+    private static void checkInvariants(State state, Event event, Transition transition) {
+        State next = transition.next();
+        DirectoryIds before = state.known().ids();
+        DirectoryIds after = next.known().ids();
+        boolean admitted = transition.verdict() == Verdict.ADMITTED;
+        check(!(state instanceof Refused) || next.equals(state), "a refused member goes on");
+        check(!(next instanceof Refused) || !admitted, "a refused member admits a peer");
+        check(after.directory() == before.directory(), "the ID of the own directory changes");
+        check(admitted || !(event instanceof Met) || after.equals(before), "a peer that is not admitted teaches IDs");
+        check(
+                next.served() == state.served() || (state instanceof OnTrial && event instanceof Tick),
+                "a directory counts as served without a trial, or no longer");
+    }
+
+    private static void check(boolean holds, String violation) {
+        if (!holds) {
+            throw new IllegalStateException("directory IDs: broken invariant: " + violation);
+        }
+    }
+}

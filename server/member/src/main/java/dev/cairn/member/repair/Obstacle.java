@@ -1,0 +1,91 @@
+package dev.cairn.member.repair;
+
+import java.util.Arrays;
+import java.util.Locale;
+
+/**
+ * The reasons why a repair does not go on. Each has a sentence for the operator, which is also its encoding between
+ * members. Members of other builds recognize {@link #NO_QUORUM} by its sentence, so that one must not change.
+ */
+public enum Obstacle {
+    // The member that asks finds these.
+    NO_PEER("no peer that can replace a member responds"),
+    NO_OTHER_MEMBER("this member knows no other member"),
+    VOLUME_MAY_BE_MISSING(
+            "the data directory is new, so its volume may not be mounted; if the disk is lost, replace the"
+                    + " member, or start it with --repair-empty-data-dir"),
+    UNKNOWN_DIRECTORY("the peers do not know this data directory as one of theirs; they may have founded the cluster"
+            + " again, and these files may be the only copy"),
+    URL_OF_OTHER_PROCESS("the peer URLs %s do not lead to this process"),
+    PEERS_DISAGREE("the peers disagree about the membership"),
+    VOTER_IS_SILENT("member %s: no response"),
+    NO_DISK_SPACE("no room to receive a store: %s bytes must be free"),
+    DIRECTORY_IS_LINK("%s is a link"),
+    DIRECTORY_IS_FIXED("%s cannot be renamed; it may be a mount point: %s"),
+
+    // The peer that was asked finds these.
+    NO_QUORUM("no quorum without this member: %s"),
+    NO_HEALTHY_QUORUM("no healthy quorum without this member: %s of %s voters have been connected for %s, and %s are"
+            + " needed"),
+    OTHER_CLUSTER("this member belongs to cluster %s, but its peer does not"),
+    FORBIDDEN("a peer has --allow-replacements=false"),
+    PEER_IS_BUSY("the peer is busy with another request for a repair"),
+    NO_SUCH_MEMBER("no member has the peer URLs %s"),
+    PLACE_IS_TAKEN("member %s has taken its place"),
+    ASKED_ITSELF("member %s is the peer that was asked"),
+    OTHER_NAME("member %s has the name %s"),
+    OTHER_CERTIFICATE("the peer certificate is not that of member %s"),
+    STILL_CONNECTED("member %s is still connected"),
+    CANNOT_BE_DIALLED("the peer cannot dial %s, so it could not send a store there"),
+    OTHER_REPAIR("member %s is being repaired"),
+    NO_ROOM_FOR_LEARNER("no room for a learner: the cluster has %s, and --max-learners is %s"),
+    REPAIRED_RECENTLY("pausing for %s after the last repair of this member"),
+    REPAIRED_TOO_OFTEN("this member has been repaired %s times within %s hours; check its disk and memory, and replace"
+            + " it by hand"),
+    COMPARING_HASHES("comparing the hashes of the voters"),
+    HASHES_DIFFER("the hashes of the members differ at revision %s, first that of member %s;"
+            + " see docs/operations.md#corrupt"),
+    VOTER_LAGS("member %s does not reach revision %s; see docs/operations.md#corrupt"),
+    PROPOSAL_FAILED("a proposal of the peer has failed: %s"),
+
+    /** A peer's report about its own files or audit, or a sentence of another build. It only makes a repair wait. */
+    OTHER("%s");
+
+    private static final String PLACEHOLDER = "%s";
+
+    private final String sentence;
+
+    Obstacle(String sentence) {
+        this.sentence = sentence;
+    }
+
+    /** Returns this obstacle with a value for each placeholder of its sentence. */
+    public Refusal with(Object... details) {
+        return new Refusal(this, String.format(Locale.ROOT, sentence, details));
+    }
+
+    /** Recognizes the sentence that a peer has sent. */
+    static Refusal decode(String text) {
+        Obstacle found = Arrays.stream(values())
+                .filter(obstacle -> obstacle.matches(text))
+                .findFirst()
+                .orElse(OTHER);
+        return new Refusal(found, text);
+    }
+
+    private boolean matches(String text) {
+        String[] parts = sentence.split(PLACEHOLDER, -1);
+        if (parts.length == 1) {
+            return text.equals(sentence);
+        }
+        int position = 0;
+        for (String part : parts) {
+            int found = text.indexOf(part, position);
+            if (found < 0) {
+                return false;
+            }
+            position = found + part.length();
+        }
+        return text.startsWith(parts[0]) && text.endsWith(parts[parts.length - 1]);
+    }
+}

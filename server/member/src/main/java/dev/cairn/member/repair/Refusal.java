@@ -1,0 +1,28 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.member.membership.Member;
+
+/**
+ * An obstacle with its details. Decisions use the obstacle, never the text. Immutable.
+ *
+ * @param text the sentence for the operator
+ */
+public record Refusal(Obstacle obstacle, String text) {
+    /** Stands in responses that refuse nothing. */
+    public static final Refusal NONE = Obstacle.OTHER.with("");
+
+    /** Whether the peers may need the member that has asked for their quorum. */
+    boolean lacksQuorum() {
+        return obstacle == Obstacle.NO_QUORUM || obstacle == Obstacle.NO_PEER;
+    }
+
+    /** Returns the same obstacle, with a text that names the voter that has reported it. */
+    Refusal by(Member voter) {
+        return new Refusal(obstacle, "member " + RepairRules.label(voter) + ": " + text);
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}

@@ -1,0 +1,54 @@
+package dev.cairn.member.repair;
+
+import java.util.Arrays;
+
+/**
+ * Why a member asks for its replacement. Decisions use the cause, never the text. Immutable.
+ *
+ * @param text the sentence for the operator, which is also the encoding of the cause in {@code repair.json}
+ */
+public record RepairReason(Cause cause, String text) {
+    /** Stands in a record without a request. */
+    public static final RepairReason NONE = damage("");
+
+    /** The sentences are stored, so they must not change. */
+    public enum Cause {
+        /** The files fail their own checksums. The text says where. */
+        DAMAGED(""),
+        /** The directory has no data, and the cluster has run with this member. */
+        EMPTY("the data directory is empty, but the cluster already runs"),
+        /** The directory has never served, and the peers know the member by another one. */
+        NEW_AND_REFUSED("the peers refuse this new directory"),
+        /** The directory has never served, and its member ID is removed or has acknowledged entries that it lacks. */
+        NEW_AND_LEFT_BEHIND("the cluster has left this new directory behind"),
+        /** The files are sound and have served, but their member ID is removed or has acknowledged later entries. */
+        OUTDATED("the directory is an older copy, or its member ID has been removed");
+
+        private final String sentence;
+
+        Cause(String sentence) {
+            this.sentence = sentence;
+        }
+
+        /** Whether a volume that is not mounted would look the same. */
+        boolean isNewDirectory() {
+            return this == EMPTY || this == NEW_AND_REFUSED || this == NEW_AND_LEFT_BEHIND;
+        }
+
+        RepairReason reason() {
+            return new RepairReason(this, sentence);
+        }
+    }
+
+    static RepairReason damage(String text) {
+        return new RepairReason(Cause.DAMAGED, text);
+    }
+
+    static RepairReason decode(String text) {
+        return Arrays.stream(Cause.values())
+                .filter(cause -> cause.sentence.equals(text))
+                .findFirst()
+                .map(Cause::reason)
+                .orElse(damage(text));
+    }
+}

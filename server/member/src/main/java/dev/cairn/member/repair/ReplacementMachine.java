@@ -1,0 +1,303 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.Replaced;
+import dev.cairn.member.repair.ReplaceRequest.Mode;
+import dev.cairn.member.repair.ReplaceResponse.Kind;
+import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides how a healthy peer serves one {@link ReplaceRequest}, whether it leads or not. It is a function from a state
+ * and an event to the next state, which says what {@link Replacements} does next. Immutable.
+ *
+ * <p>Before each change the peer confirms its membership with a quorum, and derives the change from that alone. So it
+ * keeps nothing between requests, and any peer continues what another has begun.
+ *
+ * <h2>Transitions</h2>
+ *
+ * A pair that is not listed cannot occur, and throws.
+ *
+ * <pre>
+ * state       the peer                          event      next state
+ * Confirming  makes a linearizable read         Confirmed  by the table below
+ *                                               Failed     Answered: WAIT, no quorum
+ * Dialling    fetches the member's token from   Dialled    Answered: READY if a URL leads to the member, else WAIT
+ *             the member's peer URLs
+ * Removing    proposes to remove the old ID     Applied    Confirming
+ * Disarming   proposes to end one of its alarms Applied    Confirming
+ * Adding      proposes to add a learner         Applied    Confirming
+ * any of these three                            Failed     Answered: WAIT
+ * Answered    sends the response
+ * </pre>
+ *
+ * <h2>After Confirmed</h2>
+ *
+ * The first row that applies counts. A dry run is a request in the mode CHECK or COMPARE.
+ *
+ * <pre>
+ * the membership has                           request             next state
+ * no member or vacancy with the ID or URLs                         Answered: REMOVED
+ * one, but its name or certificate is another                      Answered: WAIT
+ * the ID and URLs as a member                  a rule objects      Answered: WAIT
+ *                                              CHECK               Dialling
+ *                                              COMPARE             Answered: READY
+ *                                              REPLACE             Removing
+ * the ID and URLs as a vacancy, which is a     a rule objects      Answered: WAIT
+ *   member that a repair has removed and       dry run             Answered: READY
+ *   not replaced yet                           the ID has an alarm Disarming
+ *                                              REPLACE             Adding
+ * the ID as removed, and a member at its URLs  the ID has an alarm Disarming; in a dry run Answered: READY
+ *   that has never started                                         Answered: JOIN
+ * the ID as removed by an operator, and a                          Answered: REMOVED
+ *   started member at its URLs
+ * the URLs under another ID, or the ID with                        Answered: IDENTIFIED
+ *   other URLs
+ * </pre>
+ *
+ * The rules ({@link RepairRules}) are: the other voters are a quorum and have been connected for 5 s; no other repair is
+ * under way; a learner has room; the member was not repaired just before; for REPLACE, it is disconnected. The peer's
+ * own store must also be verified, and for COMPARE the hashes of the other voters must be equal. A member sends REPLACE
+ * only after every connected voter has passed CHECK, and one has passed COMPARE ({@link Repair}).
+ *
+ * <h2>Invariants</h2>
+ *
+ * {@link #step} checks these after each transition.
+ *
+ * <ol>
+ *   <li>A dry run proposes nothing.
+ *   <li>Only the ID in the request is removed, and never the peer's own.
+ *   <li>Alarms are ended, a learner is added and JOIN is sent only after the removal of that ID has been applied.
+ *   <li>No learner is added and no JOIN is sent while the old ID has an alarm.
+ * </ol>
+ */
+final class ReplacementMachine {
+    /** Each state is also the action that the peer takes on entering it. */
+    sealed interface State {}
+
+    record Confirming() implements State {}
+
+    /** @param ready the response if one of the URLs leads to the member */
+    record Dialling(List<String> urls, ReplaceResponse ready) implements State {}
+
+    /** @param old has no client URLs, and is a learner only if its successor is to stay one */
+    record Removing(Member old) implements State {}
+
+    record Disarming(AlarmType alarm) implements State {}
+
+    record Adding(Member learner) implements State {}
+
+    /** @param isObjection whether the sender is not who it claims to be, which the peer logs */
+    record Answered(ReplaceResponse response, boolean isObjection) implements State {}
+
+    sealed interface Event {}
+
+    /** @param alarms the active alarms of the ID in the request */
+    record Confirmed(Cluster.View view, List<AlarmType> alarms) implements Event {}
+
+    record Dialled(boolean reached) implements Event {}
+
+    record Applied() implements Event {}
+
+    record Failed(EtcdError error) implements Event {}
+
+    /** What the peer knows besides its membership. No method blocks. */
+    interface Checks {
+        /** Whether the sender of the request has proved to be this member. */
+        boolean isSender(Member member);
+
+        /** Why this member or vacancy may not be replaced now; null if it may. */
+        @Nullable
+        Refusal refusal(Cluster.View view, Member old);
+
+        /** The connected voters other than this member. */
+        List<Member> sources(Cluster.View view, Member old);
+
+        String directoryIds();
+    }
+
+    private final MemberIdentity local;
+    private final ReplaceRequest request;
+    private final long oldId;
+    private final Checks checks;
+
+    ReplacementMachine(MemberIdentity local, ReplaceRequest request, Checks checks) {
+        this.local = local;
+        this.request = request;
+        this.oldId = request.identity().memberId();
+        this.checks = checks;
+    }
+
+    /** @throws IllegalStateException if the event cannot occur in this state, or an invariant is broken */
+    State step(State state, Event event) {
+        State next = transition(state, event);
+        if (next == null) {
+            throw new IllegalStateException("repair: " + event + " cannot occur in " + state);
+        }
+        checkInvariants(event, next);
+        return next;
+    }
+
+    private @Nullable State transition(State state, Event event) {
+        if (state instanceof Confirming && event instanceof Confirmed confirmed) {
+            return confirmed(confirmed.view(), confirmed.alarms());
+        }
+        if (state instanceof Confirming && event instanceof Failed failed) {
+            return refuse(Kind.WAIT, Obstacle.NO_QUORUM.with(failed.error().message()));
+        }
+        if (state instanceof Dialling dialling && event instanceof Dialled dialled) {
+            return dialled.reached()
+                    ? new Answered(dialling.ready(), false)
+                    : refuse(Kind.WAIT, Obstacle.CANNOT_BE_DIALLED.with(String.join(",", dialling.urls())));
+        }
+        if (isProposing(state) && event instanceof Failed failed) {
+            return refuse(
+                    Kind.WAIT, Obstacle.PROPOSAL_FAILED.with(failed.error().message()));
+        }
+        return isProposing(state) && event instanceof Applied ? new Confirming() : null;
+    }
+
+    private static boolean isProposing(State state) {
+        return state instanceof Removing || state instanceof Disarming || state instanceof Adding;
+    }
+
+    private State confirmed(Cluster.View view, List<AlarmType> alarms) {
+        Member subject = subject(view);
+        if (subject == null) {
+            return refuse(Kind.REMOVED, Obstacle.NO_SUCH_MEMBER.with(String.join(",", request.peerUrls())));
+        }
+        Refusal objection = objection(view, subject);
+        if (objection != null) {
+            return new Answered(ReplaceResponse.of(Kind.WAIT, objection), true);
+        }
+        boolean present = view.member(subject.id()) != null;
+        if (subject.id() == oldId && subject.peerUrls().equals(request.peerUrls())) {
+            Refusal refusal = checks.refusal(view, subject);
+            if (refusal != null) {
+                return refuse(Kind.WAIT, refusal);
+            }
+            return present ? forMember(view, subject) : forVacancy(view, subject, alarms);
+        }
+        boolean oldIsRemoved = view.removed().contains(oldId);
+        if (present && oldIsRemoved && !subject.started()) {
+            // The subject is the successor, whether a repair or an operator has added it.
+            if (alarms.isEmpty()) {
+                return new Answered(response(Kind.JOIN, view, subject), false);
+            }
+            return isDryRun() ? new Answered(response(Kind.READY, view, subject), false) : new Disarming(alarms.get(0));
+        }
+        if (oldIsRemoved
+                && view.replaced().stream()
+                        .noneMatch(earlier -> earlier.member().id() == oldId)) {
+            return refuse(Kind.REMOVED, Obstacle.PLACE_IS_TAKEN.with(RepairRules.label(subject)));
+        }
+        return new Answered(response(Kind.IDENTIFIED, view, subject), false);
+    }
+
+    private State forMember(Cluster.View view, Member old) {
+        if (isDryRun()) {
+            ReplaceResponse ready = response(Kind.READY, view, old);
+            // A member can vote over the connections that it opens itself, but a store is sent to its peer URL.
+            boolean dials = request.mode() == Mode.CHECK && !request.process().isEmpty();
+            return dials ? new Dialling(old.peerUrls(), ready) : new Answered(ready, false);
+        }
+        boolean staysLearner = old.learner() && !old.equals(RepairIds.awaitingPromotion(local.clusterId(), view));
+        return new Removing(new Member(old.id(), old.peerUrls(), staysLearner, old.name(), List.of()));
+    }
+
+    private State forVacancy(Cluster.View view, Member old, List<AlarmType> alarms) {
+        if (isDryRun()) {
+            return new Answered(response(Kind.READY, view, old), false);
+        }
+        if (!alarms.isEmpty()) {
+            // An alarm stops the whole cluster, and nobody would end one whose member has left.
+            return new Disarming(alarms.get(0));
+        }
+        long id = old.learner() || request.replica()
+                ? RepairIds.forLearner(old.id())
+                : RepairIds.forVoter(local.clusterId(), view);
+        // The learner publishes its name itself: a member with a name counts as started.
+        return new Adding(new Member(id, old.peerUrls(), true, "", List.of()));
+    }
+
+    private boolean isDryRun() {
+        return request.mode() != Mode.REPLACE;
+    }
+
+    /** The member or vacancy with the ID of the request, or else with one of its URLs. */
+    private @Nullable Member subject(Cluster.View view) {
+        List<Member> known = new ArrayList<>(view.members());
+        view.replaced().stream().filter(Replaced::vacant).forEach(vacancy -> known.add(vacancy.member()));
+        return known.stream()
+                .filter(member -> member.id() == oldId)
+                .findFirst()
+                .or(() -> known.stream()
+                        .filter(member -> member.hasAnyOf(request.peerUrls()))
+                        .findFirst())
+                .orElse(null);
+    }
+
+    /** Why the sender is not this member; null if it is. */
+    private @Nullable Refusal objection(Cluster.View view, Member subject) {
+        String label = RepairRules.label(subject);
+        if (subject.id() == local.memberId()) {
+            return Obstacle.ASKED_ITSELF.with(label);
+        }
+        if (subject.started() && !subject.name().equals(request.name())) {
+            return Obstacle.OTHER_NAME.with(label, subject.name());
+        }
+        return checks.isSender(named(view, subject)) ? null : Obstacle.OTHER_CERTIFICATE.with(label);
+    }
+
+    /** A successor has no name until it starts, but its certificate may show only the name of its predecessor. */
+    private static Member named(Cluster.View view, Member subject) {
+        if (subject.started()) {
+            return subject;
+        }
+        return view.replaced().stream()
+                .filter(earlier ->
+                        earlier.member().started() && earlier.member().hasAnyOf(subject.peerUrls()))
+                .max(Comparator.comparingLong(Replaced::atMillis))
+                .map(earlier -> subject.withAttributes(earlier.member().name(), List.of()))
+                .orElse(subject);
+    }
+
+    private ReplaceResponse response(Kind kind, Cluster.View view, Member subject) {
+        List<Member> members = new ArrayList<>(kind == Kind.READY ? checks.sources(view, subject) : view.members());
+        if (kind != Kind.READY && !members.contains(subject)) {
+            members.add(subject);
+        }
+        MemberIdentity identity = new MemberIdentity(local.clusterId(), subject.id());
+        return new ReplaceResponse(kind, Refusal.NONE, identity, members, checks.directoryIds(), false);
+    }
+
+    private static Answered refuse(Kind kind, Refusal refusal) {
+        return new Answered(ReplaceResponse.of(kind, refusal), false);
+    }
+
+    private void checkInvariants(Event event, State next) {
+        check(!isDryRun() || !isProposing(next), "a dry run proposes a change");
+        if (next instanceof Removing removing) {
+            check(removing.old().id() == oldId && oldId != local.memberId(), "another member is removed");
+        }
+        boolean succeeds = next instanceof Adding
+                || (next instanceof Answered answered && answered.response().kind() == Kind.JOIN);
+        if (succeeds || next instanceof Disarming) {
+            Confirmed confirmed = (Confirmed) event;
+            check(confirmed.view().removed().contains(oldId), "the old ID is still a member");
+            check(!succeeds || confirmed.alarms().isEmpty(), "an alarm of the old ID is left behind");
+        }
+    }
+
+    private static void check(boolean holds, String violation) {
+        if (!holds) {
+            throw new IllegalStateException("repair: broken invariant: " + violation);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What {@link Supervisor} observes, as inputs of {@link SupervisorMachine}. Immutable. */
+sealed interface SupervisorEvent {
+    /** The record has been read. */
+    record Loaded(RepairRecord.Step step) implements SupervisorEvent {}
+
+    /** The log and the store are open. */
+    record Started() implements SupervisorEvent {}
+
+    /** A quorum has accepted the member. */
+    record Published() implements SupervisorEvent {}
+
+    /**
+     * Occurs every three seconds while the member serves.
+     *
+     * @param damage the wrong checksum that the scrub has found; null if it has found none
+     */
+    record Tick(@Nullable String damage) implements SupervisorEvent {}
+
+    /**
+     * The member did not start, or cannot go on.
+     *
+     * @param failure null if its peers have told the running member of its removal
+     */
+    record Failed(Fault fault, @Nullable Throwable failure, Directory directory) implements SupervisorEvent {}
+
+    /** Every connected voter has passed the dry run of a member that serves. */
+    record Approved(Directory directory) implements SupervisorEvent {}
+
+    /**
+     * A round of requests has ended without a change.
+     *
+     * @param idIsRemoved whether a peer has applied the removal of the member ID
+     */
+    record Refused(Refusal refusal, boolean idIsRemoved) implements SupervisorEvent {}
+
+    /** A peer knows the member by another ID, or with other peer URLs. */
+    record Identified(MemberIdentity identity, List<Member> members) implements SupervisorEvent {}
+
+    /**
+     * The old ID is removed, and the cluster has added this one.
+     *
+     * @param peerDirectoryIds the directory IDs that the peer knows
+     */
+    record Replaced(MemberIdentity identity, List<Member> members, String peerDirectoryIds)
+            implements SupervisorEvent {}
+
+    /** The peers know no such member, and owe it no successor: an operator has removed it. */
+    record Rejected(Refusal refusal) implements SupervisorEvent {}
+
+    /** The directory has other directory IDs than when the member stopped: a volume was mounted meanwhile. */
+    record VolumeChanged() implements SupervisorEvent {}
+
+    /** The old files are in {@code set-aside}, and the record has the step JOINING. */
+    record FilesMoved() implements SupervisorEvent {}
+
+    /** The kinds of failure that the machine tells apart. */
+    enum Fault {
+        /** The log or the store fails its own checksums. */
+        CHECKSUM,
+        /** The directory has no data, and the cluster has run with this member. */
+        NO_DATA,
+        /** The directory has never served, and a peer knows the member by another one. */
+        REFUSED_AS_NEW,
+        /** The leader knows of entries that the member has acknowledged and that its log lacks. */
+        LOST_LOG,
+        /** The member ID is removed. */
+        REMOVED,
+        /** New files would not help, or only a person can tell: a full disk, a missing log, a wrong flag. */
+        OTHER
+    }
+
+    /**
+     * The facts about the data directory on which the decision to stop rests.
+     *
+     * @param record equals {@code repair.json}
+     * @param directoryIds those of the files if they have served; otherwise empty
+     * @param used whether the store had data when the member started
+     * @param members the members that the failed start or run knew
+     * @param unfit why the files cannot be replaced in this place; null if they can
+     */
+    record Directory(
+            RepairRecord record,
+            String directoryIds,
+            boolean used,
+            List<Member> members,
+            @Nullable Refusal unfit) {}
+}

@@ -1,0 +1,405 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.corruption.Damage;
+import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.repair.RepairReason.Cause;
+import dev.cairn.member.repair.RepairRecord.Step;
+import dev.cairn.member.repair.SupervisorAction.Do;
+import dev.cairn.member.repair.SupervisorAction.GiveUp;
+import dev.cairn.member.repair.SupervisorAction.MoveFiles;
+import dev.cairn.member.repair.SupervisorAction.RecordIdentity;
+import dev.cairn.member.repair.SupervisorAction.RecordMembers;
+import dev.cairn.member.repair.SupervisorAction.RecordRequest;
+import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
+import dev.cairn.member.repair.SupervisorAction.Wait;
+import dev.cairn.member.repair.SupervisorEvent.Approved;
+import dev.cairn.member.repair.SupervisorEvent.Directory;
+import dev.cairn.member.repair.SupervisorEvent.Failed;
+import dev.cairn.member.repair.SupervisorEvent.Fault;
+import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
+import dev.cairn.member.repair.SupervisorEvent.Identified;
+import dev.cairn.member.repair.SupervisorEvent.Loaded;
+import dev.cairn.member.repair.SupervisorEvent.Published;
+import dev.cairn.member.repair.SupervisorEvent.Refused;
+import dev.cairn.member.repair.SupervisorEvent.Rejected;
+import dev.cairn.member.repair.SupervisorEvent.Replaced;
+import dev.cairn.member.repair.SupervisorEvent.Started;
+import dev.cairn.member.repair.SupervisorEvent.Tick;
+import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
+import dev.cairn.member.repair.SupervisorState.Asking;
+import dev.cairn.member.repair.SupervisorState.Closed;
+import dev.cairn.member.repair.SupervisorState.Damaged;
+import dev.cairn.member.repair.SupervisorState.Ended;
+import dev.cairn.member.repair.SupervisorState.Removed;
+import dev.cairn.member.repair.SupervisorState.Request;
+import dev.cairn.member.repair.SupervisorState.Running;
+import dev.cairn.member.repair.SupervisorState.Serving;
+import dev.cairn.member.repair.SupervisorState.SettingAside;
+import dev.cairn.member.repair.SupervisorState.Starting;
+import dev.cairn.member.repair.SupervisorState.Stopped;
+import dev.cairn.member.repair.SupervisorState.Unpublished;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a member starts, stops for a repair, and gives up its files. It is a function from a state and an event
+ * to the next state and actions, without files, threads or a clock. {@link Supervisor} runs it. Immutable.
+ *
+ * <h2>Transitions</h2>
+ *
+ * A pair that is not listed cannot occur, and throws. Of the rows for one pair, the first that applies counts.
+ *
+ * <pre>
+ * state         event          condition                                       next state
+ * Closed        Loaded         the record has a new ID; --force-new-cluster    Ended
+ *               Loaded         a crash has interrupted SettingAside            SettingAside
+ *               Loaded                                                         Starting
+ * Starting      Started                                                        Unpublished
+ * Unpublished   Published      an earlier run has found damage                 Damaged
+ *               Published                                                      Serving
+ * Serving       Tick           the scrub has found damage; --auto-repair       Damaged
+ *               Tick                                                           Serving
+ * Damaged       Approved       the member may stop (below)                     Asking
+ *               Approved, Tick, Refused, Identified, Replaced, Rejected        Damaged, which still serves and votes
+ * Starting, Unpublished, Serving, Damaged
+ *               Failed         no cause (below), or the member may not stop    Ended, as without --auto-repair
+ *               Failed                                                         Asking
+ * Asking        Refused        a peer has applied the removal of the ID        Removed
+ *               Refused        the peers lack a quorum; the member has run     Closed, at most once a second
+ *               Refused        second or later refusal; patience is over       Closed
+ *               Refused                                                        Asking
+ * Removed       Refused                                                        Removed
+ * Asking, Removed
+ *               Identified                                                     the same, with the reported ID
+ *               Replaced                                                       SettingAside
+ *               Rejected                                                       Ended; the files stay in place
+ *               VolumeChanged                                                  Closed
+ * SettingAside  FilesMoved                                                     Closed; the next start joins as a learner
+ * </pre>
+ *
+ * Rounds are a second apart. Patience is 30 s after a failed start, 5 s after a read of damaged data, and otherwise zero. A process that crashes
+ * begins in Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in {@link SelfPromotion}.
+ *
+ * <h2>Causes</h2>
+ *
+ * "Asked" means that {@code repair.json} has a request. A member that serves without damage drops it after a minute.
+ *
+ * <pre>
+ * fault           condition                                         cause
+ * CHECKSUM                                                          DAMAGED
+ * NO_DATA                                                           EMPTY
+ * REFUSED_AS_NEW  the store had no data at the start, or asked      NEW_AND_REFUSED
+ * REMOVED         asked                                             that of the request
+ * REMOVED         in Starting, Serving or Damaged                   none: an operator has removed the member
+ * REMOVED, LOST_LOG  the files have served with directory IDs       OUTDATED
+ * REMOVED, LOST_LOG  the store had no data at the start             NEW_AND_LEFT_BEHIND
+ * anything else, such as a full disk or a restored directory        none
+ * </pre>
+ *
+ * A member <em>may stop</em> if it has {@code --auto-repair} and no {@code --force-new-cluster}, knows another member,
+ * and can rename its files. One that serves also needs room for a second store. For EMPTY and the two NEW causes it
+ * also needs {@code --repair-empty-data-dir}, unless it has asked already: a volume that is not mounted looks the same,
+ * and a member that was repaired onto the disk beneath it would be lost at the next reboot.
+ *
+ * <h2>Invariants</h2>
+ *
+ * {@link #step} checks these after each transition.
+ *
+ * <ol>
+ *   <li>Without {@code --auto-repair}, a member never asks.
+ *   <li>A stopped member's request is on record before it is sent.
+ *   <li>Files move only after a peer has reported a successor, or the record says that one has.
+ *   <li>Moved files may be deleted later only if they were damaged, and the peer knew their directory ID.
+ *   <li>Removed files are not opened again by this process.
+ * </ol>
+ */
+final class SupervisorMachine {
+    private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+
+    /** A peer may still grant a request for this long after the member has started again. */
+    private static final long REQUEST_LIFE_NANOS = 60 * SECOND;
+
+    private static final long PATIENCE_AFTER_START_NANOS = 30 * SECOND;
+    private static final long PATIENCE_AFTER_READ_NANOS = 5 * SECOND;
+
+    /** Its own ID and its successor's are usual. Peers whose logs have diverged would alternate without end. */
+    private static final int IDENTIFICATIONS_MAX = 2;
+
+    /**
+     * The flags that matter.
+     *
+     * @param repairs whether {@code --auto-repair} is set and {@code --force-new-cluster} is not. With the latter, the
+     *     operator has chosen these files as the only copy
+     * @param namesPeers whether {@code --initial-cluster} names other members
+     */
+    record Settings(boolean repairs, boolean repairsEmpty, boolean forced, boolean namesPeers) {
+        static Settings of(ServerConfig config) {
+            return new Settings(
+                    config.autoRepair() && !config.forceNewCluster(),
+                    config.repairEmptyDataDir(),
+                    config.forceNewCluster(),
+                    !config.initialPeerUrlsOfOthers().isEmpty());
+        }
+    }
+
+    record Transition(SupervisorState next, List<SupervisorAction> actions) {}
+
+    private final Settings settings;
+
+    SupervisorMachine(Settings settings) {
+        this.settings = settings;
+    }
+
+    /** @throws IllegalStateException if the event cannot occur in this state, or an invariant is broken */
+    Transition step(SupervisorState state, SupervisorEvent event, long nowNanos) {
+        Transition transition = transition(state, event, nowNanos);
+        if (transition == null) {
+            throw new IllegalStateException("repair: " + event + " cannot occur in " + state);
+        }
+        checkInvariants(state, event, transition);
+        return transition;
+    }
+
+    private @Nullable Transition transition(SupervisorState state, SupervisorEvent event, long nowNanos) {
+        if (state instanceof Closed closed && event instanceof Loaded loaded) {
+            return loaded(closed, loaded.step());
+        }
+        if (state instanceof Starting starting && event instanceof Started) {
+            return to(new Unpublished(nowNanos, starting.damage()));
+        }
+        if ((state instanceof Starting || state instanceof Running) && event instanceof Failed failed) {
+            return failed(state, failed, nowNanos);
+        }
+        if (state instanceof Unpublished run && event instanceof Published) {
+            return run.damage() == null
+                    ? to(new Serving(run.startedNanos()), recordMembers(run.startedNanos(), nowNanos), Do.SERVE)
+                    : to(new Damaged(run.startedNanos(), run.damage()), new RecordMembers(true), Do.SERVE, Do.ASK);
+        }
+        if (state instanceof Serving run && event instanceof Tick tick) {
+            return tick.damage() == null || !settings.repairs()
+                    ? to(run, recordMembers(run.startedNanos(), nowNanos))
+                    : to(new Damaged(run.startedNanos(), tick.damage()), new RecordMembers(true), Do.ASK);
+        }
+        if (state instanceof Damaged damaged) {
+            return whileDamaged(damaged, event, nowNanos);
+        }
+        if (state instanceof Stopped stopped) {
+            return whileStopped(stopped, event, nowNanos);
+        }
+        if (state instanceof SettingAside && event instanceof FilesMoved) {
+            return to(new Closed(null), Do.UNLOCK);
+        }
+        return null;
+    }
+
+    private Transition loaded(Closed closed, Step step) {
+        if (settings.forced() && (step == Step.SETTING_ASIDE || step == Step.JOINING)) {
+            return to(new Ended(null), Do.REFUSE_FORCED_START);
+        }
+        // The proof that the files may be deleted was only in the memory of the process that has crashed.
+        return step == Step.SETTING_ASIDE
+                ? to(new SettingAside(), Do.LOCK, new MoveFiles(false))
+                : to(new Starting(closed.damage()), Do.START);
+    }
+
+    private RecordMembers recordMembers(long startedNanos, long nowNanos) {
+        return new RecordMembers(settings.repairs() && nowNanos - startedNanos < REQUEST_LIFE_NANOS);
+    }
+
+    private Transition failed(SupervisorState state, Failed failed, long nowNanos) {
+        RepairReason reason = settings.repairs() ? reason(state, failed) : null;
+        if (reason == null) {
+            return to(new Ended(failed.failure()));
+        }
+        Refusal refusal = refusalToStop(reason, failed.directory());
+        if (refusal != null) {
+            return to(new Ended(failed.failure()), new GiveUp(refusal));
+        }
+        Request request = request(reason, failed.directory());
+
+        if (state instanceof Starting starting) {
+            return stop(new Asking(request, starting.damage(), nowNanos + PATIENCE_AFTER_START_NANOS, null, false));
+        }
+        boolean hasReadDamage = failed.fault() == Fault.CHECKSUM;
+        long reopenNanos = nowNanos + (hasReadDamage ? PATIENCE_AFTER_READ_NANOS : 0);
+        String damage = hasReadDamage ? reason.text() : null;
+        return stop(new Asking(request, damage, reopenNanos, ((Running) state).startedNanos(), false));
+    }
+
+    /** The table "Causes". */
+    private static @Nullable RepairReason reason(SupervisorState state, Failed failed) {
+        Directory directory = failed.directory();
+        return switch (failed.fault()) {
+            case CHECKSUM ->
+                RepairReason.damage(Damage.byChecksum(Objects.requireNonNull(failed.failure()))
+                        .orElseThrow());
+            case NO_DATA -> Cause.EMPTY.reason();
+            case REFUSED_AS_NEW -> hasAsked(directory) || !directory.used() ? Cause.NEW_AND_REFUSED.reason() : null;
+            case REMOVED -> {
+                if (hasAsked(directory)) {
+                    yield directory.record().reason();
+                }
+                yield state instanceof Unpublished ? leftBehind(directory) : null;
+            }
+            case LOST_LOG -> leftBehind(directory);
+            case OTHER -> null;
+        };
+    }
+
+    /** Returns null for files that have data but no directory IDs: nothing shows that they are of this cluster. */
+    private static @Nullable RepairReason leftBehind(Directory directory) {
+        if (!directory.directoryIds().isEmpty()) {
+            return Cause.OUTDATED.reason();
+        }
+        return directory.used() ? null : Cause.NEW_AND_LEFT_BEHIND.reason();
+    }
+
+    private static boolean hasAsked(Directory directory) {
+        return directory.record().step() == Step.ASKING;
+    }
+
+    private @Nullable Refusal refusalToStop(RepairReason reason, Directory directory) {
+        if (reason.cause().isNewDirectory() && !settings.repairsEmpty() && !hasAsked(directory)) {
+            return Obstacle.VOLUME_MAY_BE_MISSING.with();
+        }
+        // The flags may name members that have left, so they count only if the member has never recorded its cluster.
+        boolean trustsFlags = directory.record().identity().memberId() == 0 && settings.namesPeers();
+        return members(directory).size() > 1 || trustsFlags ? directory.unfit() : Obstacle.NO_OTHER_MEMBER.with();
+    }
+
+    private static List<Member> members(Directory directory) {
+        List<Member> recorded = directory.record().members();
+        return recorded.isEmpty() ? directory.members() : recorded;
+    }
+
+    private static Request request(RepairReason reason, Directory directory) {
+        RepairRecord record =
+                new RepairRecord(Step.ASKING, reason, directory.record().identity(), members(directory));
+        return new Request(record, directory.directoryIds(), 0);
+    }
+
+    private static Transition stop(Stopped next) {
+        return to(next, Do.STOP, new RecordRequest(next.request().record()), Do.ASK);
+    }
+
+    private @Nullable Transition whileDamaged(Damaged run, SupervisorEvent event, long nowNanos) {
+        if (event instanceof Tick) {
+            return to(run, new RecordMembers(true));
+        }
+        if (event instanceof Approved approved) {
+            RepairReason reason = RepairReason.damage(run.damage());
+            Refusal refusal = refusalToStop(reason, approved.directory());
+            Request request = request(reason, approved.directory());
+            return refusal != null
+                    ? to(run, new Wait(refusal))
+                    : stop(new Asking(request, run.damage(), nowNanos, run.startedNanos(), false));
+        }
+        if (event instanceof Refused refused) {
+            return to(run, new Wait(refused.refusal()));
+        }
+        if (event instanceof Rejected rejected) {
+            return to(run, new Wait(rejected.refusal()));
+        }
+        // A running member learns of a change of the membership through Raft.
+        boolean isNews = event instanceof Identified || event instanceof Replaced;
+        return isNews ? to(run, new Wait(Obstacle.PEERS_DISAGREE.with())) : null;
+    }
+
+    private static @Nullable Transition whileStopped(Stopped stopped, SupervisorEvent event, long nowNanos) {
+        Request request = stopped.request();
+        if (event instanceof Refused refused) {
+            return refused(stopped, refused, nowNanos);
+        }
+        if (event instanceof Identified identified) {
+            return identified(stopped, identified, nowNanos);
+        }
+        if (event instanceof Replaced replaced) {
+            RepairRecord successor = new RepairRecord(
+                    Step.SETTING_ASIDE, request.record().reason(), replaced.identity(), replaced.members());
+            return to(
+                    new SettingAside(), new RecordSuccessor(successor), new MoveFiles(isDeletable(request, replaced)));
+        }
+        if (event instanceof Rejected rejected) {
+            return to(new Ended(null), new GiveUp(rejected.refusal()));
+        }
+        return event instanceof VolumeChanged ? to(new Closed(null), Do.UNLOCK) : null;
+    }
+
+    private static Transition refused(Stopped stopped, Refused refused, long nowNanos) {
+        Wait wait = new Wait(refused.refusal());
+        if (!(stopped instanceof Asking asking) || refused.idIsRemoved()) {
+            return to(new Removed(stopped.request()), wait);
+        }
+        Long startedNanos = asking.startedNanos();
+        // The member may fail again at once, so it starts at most once a second.
+        boolean isNeeded = refused.refusal().lacksQuorum() && startedNanos != null && nowNanos - startedNanos >= SECOND;
+        if (isNeeded || (asking.refused() && nowNanos - asking.reopenNanos() >= 0)) {
+            return to(new Closed(asking.damage()), wait, Do.UNLOCK);
+        }
+        return to(new Asking(asking.request(), asking.damage(), asking.reopenNanos(), startedNanos, true), wait);
+    }
+
+    private static Transition identified(Stopped stopped, Identified identified, long nowNanos) {
+        Request before = stopped.request();
+        RepairRecord record =
+                new RepairRecord(Step.ASKING, before.record().reason(), identified.identity(), identified.members());
+        Request request = new Request(record, before.directoryIds(), before.identifications() + 1);
+        Stopped next = stopped instanceof Asking asking
+                ? new Asking(request, asking.damage(), asking.reopenNanos(), asking.startedNanos(), asking.refused())
+                : new Removed(request);
+        Transition then = request.identifications() <= IDENTIFICATIONS_MAX
+                ? to(next, Do.ASK)
+                : refused(next, new Refused(Obstacle.PEERS_DISAGREE.with(), false), nowNanos);
+        List<SupervisorAction> actions = new ArrayList<>(then.actions());
+        if (!record.equals(before.record())) {
+            actions.add(0, new RecordIdentity(record));
+        }
+        return new Transition(then.next(), actions);
+    }
+
+    /** Sound files are kept in any case: after {@code --force-new-cluster} they may hold writes that the cluster lacks. */
+    private static boolean isDeletable(Request request, Replaced replaced) {
+        return request.record().reason().cause() == Cause.DAMAGED
+                && DirectoryIds.confirm(replaced.peerDirectoryIds(), request.directoryIds());
+    }
+
+    private static Transition to(SupervisorState next, SupervisorAction... actions) {
+        return new Transition(next, List.of(actions));
+    }
+
+    private void checkInvariants(SupervisorState state, SupervisorEvent event, Transition transition) {
+        SupervisorState next = transition.next();
+        List<SupervisorAction> actions = transition.actions();
+        check(settings.repairs() || !actions.contains(Do.ASK), "a member asks without --auto-repair");
+        if (next instanceof Stopped stopped && !(state instanceof Stopped)) {
+            int recorded = actions.indexOf(new RecordRequest(stopped.request().record()));
+            check(recorded >= 0 && recorded < actions.indexOf(Do.ASK), "a request is sent before it is recorded");
+        }
+        if (actions.stream().anyMatch(MoveFiles.class::isInstance)) {
+            check(
+                    event instanceof Replaced || event.equals(new Loaded(Step.SETTING_ASIDE)),
+                    "files move without a successor");
+        }
+        if (actions.contains(new MoveFiles(true))) {
+            check(
+                    state instanceof Stopped stopped
+                            && !stopped.request().record().isOutdated()
+                            && !stopped.request().directoryIds().isEmpty(),
+                    "files that may be the only copy become deletable");
+        }
+        check(
+                !(state instanceof Removed && next instanceof Closed) || event instanceof VolumeChanged,
+                "the files of a removed member are opened");
+    }
+
+    private static void check(boolean holds, String violation) {
+        if (!holds) {
+            throw new IllegalStateException("repair: broken invariant: " + violation);
+        }
+    }
+}

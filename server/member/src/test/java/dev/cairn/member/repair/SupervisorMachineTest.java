@@ -1,0 +1,197 @@
+package dev.cairn.member.repair;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.RepairReason.Cause;
+import dev.cairn.member.repair.RepairRecord.Step;
+import dev.cairn.member.repair.SupervisorAction.GiveUp;
+import dev.cairn.member.repair.SupervisorEvent.Approved;
+import dev.cairn.member.repair.SupervisorEvent.Directory;
+import dev.cairn.member.repair.SupervisorEvent.Failed;
+import dev.cairn.member.repair.SupervisorEvent.Fault;
+import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
+import dev.cairn.member.repair.SupervisorEvent.Identified;
+import dev.cairn.member.repair.SupervisorEvent.Loaded;
+import dev.cairn.member.repair.SupervisorEvent.Published;
+import dev.cairn.member.repair.SupervisorEvent.Refused;
+import dev.cairn.member.repair.SupervisorEvent.Rejected;
+import dev.cairn.member.repair.SupervisorEvent.Replaced;
+import dev.cairn.member.repair.SupervisorEvent.Started;
+import dev.cairn.member.repair.SupervisorEvent.Tick;
+import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
+import dev.cairn.member.repair.SupervisorMachine.Settings;
+import dev.cairn.member.repair.SupervisorMachine.Transition;
+import dev.cairn.member.repair.SupervisorState.Asking;
+import dev.cairn.member.repair.SupervisorState.Closed;
+import dev.cairn.member.repair.SupervisorState.Damaged;
+import dev.cairn.member.repair.SupervisorState.Ended;
+import dev.cairn.member.repair.SupervisorState.Removed;
+import dev.cairn.member.repair.SupervisorState.Request;
+import dev.cairn.member.repair.SupervisorState.Serving;
+import dev.cairn.member.repair.SupervisorState.SettingAside;
+import dev.cairn.member.repair.SupervisorState.Starting;
+import dev.cairn.member.repair.SupervisorState.Stopped;
+import dev.cairn.member.repair.SupervisorState.Unpublished;
+import dev.cairn.mvcc.DamagedStoreException;
+import dev.cairn.testing.Transitions;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Walks every pair of state and event, with each combination of flags. Each step checks the invariants. */
+class SupervisorMachineTest {
+    private static final long LATE = TimeUnit.MINUTES.toNanos(5);
+    private static final String IDS = "3=c,1=a";
+    private static final MemberIdentity SELF = new MemberIdentity(FakeCluster.ID, 3);
+    private static final List<Member> MEMBERS =
+            new FakeCluster(3).cluster.view().members();
+    private static final Throwable DAMAGE = new DamagedStoreException("a checksum");
+
+    private static RepairRecord record(Step step, Cause cause) {
+        return new RepairRecord(step, cause.reason(), SELF, MEMBERS);
+    }
+
+    private static List<SupervisorState> states() {
+        List<SupervisorState> states = new ArrayList<>(
+                List.of(new Closed(null), new Starting(null), new Unpublished(0, null), new Serving(0)));
+        states.addAll(List.of(new Unpublished(0, "a checksum"), new Damaged(0, "a checksum")));
+        for (Cause cause : Cause.values()) {
+            Request request = new Request(record(Step.ASKING, cause), cause.isNewDirectory() ? "" : IDS, 0);
+            states.add(new Asking(request, null, 0, null, false));
+            states.add(new Asking(new Request(request.record(), request.directoryIds(), 2), null, 0, 0L, true));
+            states.add(new Removed(request));
+        }
+        states.addAll(List.of(new SettingAside(), new Ended(null)));
+        return states;
+    }
+
+    /** Whether a member without {@code --auto-repair} can be in this state. */
+    private static boolean isPlain(SupervisorState state) {
+        boolean knowsDamage = state instanceof Damaged || (state instanceof Unpublished run && run.damage() != null);
+        return !knowsDamage && !(state instanceof Stopped);
+    }
+
+    private static List<Directory> directories() {
+        List<Directory> all = new ArrayList<>();
+        for (RepairRecord record :
+                List.of(RepairRecord.NONE, record(Step.NONE, Cause.DAMAGED), record(Step.ASKING, Cause.DAMAGED))) {
+            all.add(new Directory(record, IDS, true, MEMBERS, null));
+            all.add(new Directory(record, "", true, MEMBERS, null));
+            all.add(new Directory(record, "", false, List.of(), null));
+            all.add(new Directory(record, IDS, true, MEMBERS, Obstacle.DIRECTORY_IS_LINK.with("wal")));
+        }
+        return all;
+    }
+
+    private static List<SupervisorEvent> events() {
+        List<SupervisorEvent> events = new ArrayList<>();
+        Arrays.stream(Step.values()).map(Loaded::new).forEach(events::add);
+        events.addAll(List.of(new Started(), new Published(), new Tick(null), new Tick("a checksum")));
+        for (Directory directory : directories()) {
+            Arrays.stream(Fault.values()).forEach(fault -> events.add(new Failed(fault, DAMAGE, directory)));
+            events.add(new Approved(directory));
+        }
+        for (Obstacle obstacle : Obstacle.values()) {
+            events.add(new Refused(new Refusal(obstacle, ""), false));
+            events.add(new Refused(new Refusal(obstacle, ""), true));
+        }
+        events.add(new Identified(new MemberIdentity(FakeCluster.ID, 9), MEMBERS));
+        List.of("", "1=a,3=c", "1=a,3=f").forEach(ids -> events.add(new Replaced(SELF, MEMBERS, ids)));
+        events.addAll(List.of(new Rejected(Refusal.NONE), new VolumeChanged(), new FilesMoved()));
+        return events;
+    }
+
+    private static Transition step(boolean repairsEmpty, SupervisorState state, SupervisorEvent event) {
+        return new SupervisorMachine(new Settings(true, repairsEmpty, false, true)).step(state, event, LATE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldFollowItsTable(boolean repairsEmpty) {
+        assertThat(Transitions.table(
+                        SupervisorState.class,
+                        states(),
+                        SupervisorEvent.class,
+                        events(),
+                        (state, event) -> step(repairsEmpty, state, event).next()))
+                .isEqualTo("""
+                        Closed Loaded: SettingAside Starting
+                        Starting Started: Unpublished
+                        Starting Failed: Asking Ended
+                        Unpublished Published: Damaged Serving
+                        Unpublished Failed: Asking Ended
+                        Serving Tick: Damaged Serving
+                        Serving Failed: Asking Ended
+                        Damaged Tick: Damaged
+                        Damaged Failed: Asking Ended
+                        Damaged Approved: Asking Damaged
+                        Damaged Refused: Damaged
+                        Damaged Identified: Damaged
+                        Damaged Replaced: Damaged
+                        Damaged Rejected: Damaged
+                        Asking Refused: Asking Closed Removed
+                        Asking Identified: Asking Closed
+                        Asking Replaced: SettingAside
+                        Asking Rejected: Ended
+                        Asking VolumeChanged: Closed
+                        Removed Refused: Removed
+                        Removed Identified: Removed
+                        Removed Replaced: SettingAside
+                        Removed Rejected: Ended
+                        Removed VolumeChanged: Closed
+                        SettingAside FilesMoved: Closed
+                        """);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldNeverStopForARepairWithoutTheFlag(boolean forced) {
+        SupervisorMachine machine = new SupervisorMachine(new Settings(false, true, forced, true));
+        String table = Transitions.table(
+                SupervisorState.class,
+                states(),
+                SupervisorEvent.class,
+                events(),
+                (state, event) ->
+                        isPlain(state) ? machine.step(state, event, LATE).next() : new Ended(null));
+
+        assertThat(table.lines().map(row -> row.split(":")[1]))
+                .noneMatch(next -> next.contains("Asking") || next.contains("Damaged"));
+        assertThat(table).contains(forced ? "Closed Loaded: Ended Starting" : "Closed Loaded: SettingAside Starting");
+    }
+
+    @Test
+    void shouldStopForADirectoryThatHasNeverServedOnlyIfItIsToldTo() {
+        Directory fresh = new Directory(RepairRecord.NONE, "", false, MEMBERS, null);
+        for (Fault fault : List.of(Fault.NO_DATA, Fault.REFUSED_AS_NEW, Fault.LOST_LOG, Fault.REMOVED)) {
+            Failed failed = new Failed(fault, null, fresh);
+            assertThat(step(true, new Unpublished(0, null), failed).next()).isInstanceOf(Asking.class);
+            assertThat(step(false, new Unpublished(0, null), failed).actions())
+                    .containsExactly(new GiveUp(Obstacle.VOLUME_MAY_BE_MISSING.with()));
+        }
+    }
+
+    @Test
+    void shouldRecognizeEachSentenceThatItStoresOrSends() {
+        for (Cause cause : Cause.values()) {
+            assertThat(RepairReason.decode(cause.reason().text()).cause()).isEqualTo(cause);
+        }
+        for (Obstacle obstacle : Obstacle.values()) {
+            assertThat(Obstacle.decode(obstacle.with(1, 2, 3, 4).text()).obstacle())
+                    .isEqualTo(obstacle);
+        }
+        // Earlier builds store and send these.
+        assertThat(RepairReason.decode("the directory is an older copy, or its member ID has been removed")
+                        .cause())
+                .isEqualTo(Cause.OUTDATED);
+        assertThat(Obstacle.decode("no quorum without this member: the peer has no leader")
+                        .lacksQuorum())
+                .isTrue();
+    }
+}
