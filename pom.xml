@@ -72,10 +72,10 @@
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <jnr-ffi.version>2.2.18</jnr-ffi.version>
     <zstd-jni.version>1.6.0-1</zstd-jni.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <logback.version>1.6.6</logback.version>
-    <gson.version>2.14.0</gson.version>
+    <micrometer.version>1.17.3</micrometer.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.8</logback.version>
+    <gson.version>2.15.0</gson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
@@ -84,7 +84,7 @@
     <opentelemetry.version>1.63.0</opentelemetry.version>
     <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <bouncycastle.version>1.86</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <jetcd.version>0.8.7</jetcd.version>
 

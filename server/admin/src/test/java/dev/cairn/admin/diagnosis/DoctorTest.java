@@ -130,7 +130,7 @@ class DoctorTest {
         silence(3);
         vitals(1).setLeader(2);
         rows.add(sound(4).setLearner(true).clearReport());
-        assertThat(kinds()).containsExactly("no-leader", "member-down", "member-down");
+        assertThat(kinds()).containsExactly("no-leader", "member-down", "member-down", "different-versions");
         assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).contains("the quorum is lost", "1 of 3 voters");
     }
 
@@ -164,7 +164,7 @@ class DoctorTest {
         row(2).clearReport();
         report(3).clearVitals();
         vitals(1).setLeader(2);
-        assertThat(kinds()).isEmpty();
+        assertThat(kinds()).containsExactly("different-versions");
         assertThat(states()).containsExactly(State.HEALTHY, State.UNKNOWN, State.UNKNOWN);
         report(3).setAppliedIndex(1);
         assertThat(kinds()).containsExactly("member-behind");
@@ -669,7 +669,7 @@ class DoctorTest {
         Diagnosis.Builder partial = ofThird.toBuilder();
         partial.getMembersBuilder(1).clearVersion();
 
-        assertThat(Views.merge(Map.of("a", ofFirst, "c", partial.build()), List.of())
+        assertThat(Views.merge(Map.of("127.0.0.1:2379", ofFirst, "127.0.0.3:2379", partial.build()), List.of())
                         .getFindingsList())
                 .extracting(Finding::getKind, Finding::getSeverity)
                 .containsExactly(tuple("member-stuck", Severity.NOTICE));

@@ -70,7 +70,7 @@ import org.jspecify.annotations.Nullable;
  *               Failed         no cause (below), or the member may not stop    Ended, as without --auto-repair
  *               Failed                                                         Asking
  * Asking        Refused        a peer has applied the removal of the ID        Removed
- *               Refused        the peers lack a quorum; the member has run     Closed, at most once a second
+ *               Refused        the peers lack a quorum; it had started         Closed, at most once a second
  *               Refused        second or later refusal; patience is over       Closed
  *               Refused                                                        Asking
  * Removed       Refused                                                        Removed
@@ -85,6 +85,13 @@ import org.jspecify.annotations.Nullable;
  * Rounds are a second apart. Patience is 30 s after a failed start, 5 s after a read of damaged data, and otherwise zero. A process that crashes
  * begins in Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in {@link SelfPromotion}.
  *
+ * <h2>Events</h2>
+ *
+ * Damaged, Asking and Removed send a round of requests each second: the dry runs, and then, unless the member still
+ * serves, the request itself. A round ends in Approved (the dry runs have passed), Refused (a peer says WAIT, or none
+ * responds), Identified, Replaced (JOIN) or Rejected (the peers know no such member). A WAIT also tells whether that peer
+ * has applied the removal. {@link SupervisorEvent} explains the other events and the faults.
+ *
  * <h2>Causes</h2>
  *
  * "Asked" means that {@code repair.json} has a request. A member that serves without damage drops it after a minute.
@@ -98,7 +105,7 @@ import org.jspecify.annotations.Nullable;
  * REMOVED         in Starting, Serving or Damaged                   none: an operator has removed the member
  * REMOVED, LOST_LOG  the files have served with directory IDs       OUTDATED
  * REMOVED, LOST_LOG  the store had no data at the start             NEW_AND_LEFT_BEHIND
- * anything else, such as a full disk or a restored directory        none
+ * anything else, such as a full disk or a restored snapshot         none
  * </pre>
  *
  * A member <em>may stop</em> if it has {@code --auto-repair} and no {@code --force-new-cluster}, knows another member,
@@ -115,6 +122,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A stopped member's request is on record before it is sent.
  *   <li>Files move only after a peer has reported a successor, or the record says that one has.
  *   <li>Moved files may be deleted later only if they were damaged, and the peer knew their directory ID.
+ *       A crash while they move loses that proof, and they are kept.
  *   <li>Removed files are not opened again by this process.
  * </ol>
  */
