@@ -1,5 +1,8 @@
 package dev.cairn.client;
 
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,13 +18,15 @@ public interface AsyncEtcdClient {
     CompletableFuture<Lease> lease();
     CompletableFuture<Lock> lock(String name);
     CompletableFuture<Leadership> campaign(String election, String value);
-    CompletableFuture<List<KeyValue>> scan(Query query);
+    default CompletableFuture<List<KeyValue>> scan(Query query) { throw new Error(); }
     default CompletableFuture<Long> put(String key, byte[] value) { throw new Error(); }
     default CompletableFuture<Long> put(String key, String value, Lease lease) { throw new Error(); }
     default CompletableFuture<Long> put(String key, String value, Duration ttl) { throw new Error(); }
-    CompletableFuture<Boolean> delete(String key);
-    CompletableFuture<Void> compact(long revision);
-    CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options);
-    CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait);
-    CompletableFuture<Optional<String>> leader(String election);
+    default CompletableFuture<Boolean> delete(String key) { throw new Error(); }
+    default CompletableFuture<Void> compact(long revision) { throw new Error(); }
+    default CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options) { throw new Error(); }
+    default CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) { throw new Error(); }
+    default CompletableFuture<Optional<String>> leader(String election) { throw new Error(); }
+
+    default <T> CompletableFuture<T> withLock(String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) { throw new Error(); }
 }

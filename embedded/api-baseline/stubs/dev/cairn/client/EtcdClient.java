@@ -1,5 +1,7 @@
 package dev.cairn.client;
 
+import java.util.concurrent.TimeoutException;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +34,10 @@ public interface EtcdClient {
     EtcdClient withTimeout(Duration timeout);
     EtcdClient withSessionTtl(Duration ttl);
     default long put(String key, String value, Duration ttl) { throw new Error(); }
-    Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed);
-    void addQuorumListener(Consumer<Boolean> listener);
-    void removeQuorumListener(Consumer<Boolean> listener);
+    default Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed) { throw new Error(); }
+    default void addQuorumListener(Consumer<Boolean> listener) { throw new Error(); }
+    default void removeQuorumListener(Consumer<Boolean> listener) { throw new Error(); }
+
+    default <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work) throws E, InterruptedException, TimeoutException { throw new Error(); }
+    default KeptKey keep(String key, String value) { throw new Error(); }
 }

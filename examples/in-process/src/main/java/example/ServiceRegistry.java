@@ -1,12 +1,12 @@
 package example;
 
 import dev.cairn.client.EtcdClient;
+import dev.cairn.client.KeptKey;
 import dev.cairn.client.KeyValue;
-import dev.cairn.client.Lease;
 import dev.cairn.client.Query;
 import java.util.List;
 
-/** Service registration and discovery: each instance is a key that ends with its lease. */
+/** Service registration and discovery: each instance is a key that ends with its process. */
 public final class ServiceRegistry {
     private ServiceRegistry() {}
 
@@ -14,11 +14,9 @@ public final class ServiceRegistry {
         return Query.prefix("/services/" + service + "/");
     }
 
-    /** The instance is registered until the lease is closed, or for ten seconds after a crash. */
-    public static Lease register(EtcdClient client, String service, String address) {
-        Lease lease = client.lease();
-        client.put("/services/" + service + "/" + address, address, lease);
-        return lease;
+    /** The instance is registered until the key is closed, or for ten seconds after a crash. It returns after an outage. */
+    public static KeptKey register(EtcdClient client, String service, String address) {
+        return client.keep("/services/" + service + "/" + address, address);
     }
 
     public static List<String> discover(EtcdClient client, String service) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.client.EtcdClient;
-import dev.cairn.client.Lease;
+import dev.cairn.client.KeptKey;
 import dev.cairn.client.Query;
 import dev.cairn.embedded.EmbeddedEtcd;
 import dev.cairn.junit5.EtcdTest;
@@ -41,11 +41,11 @@ class ExamplesTest {
     }
 
     @Test
-    void shouldForgetAnInstanceThatFallsSilent() {
+    void shouldRegisterAgainAfterItsLeaseHasExpired() {
         ServiceRegistry.register(client, "shop", "a");
         assertThat(ServiceRegistry.discover(client, "shop")).containsExactly("a");
         etcd.clock().advance(Duration.ofMinutes(1));
-        assertThat(ServiceRegistry.discover(client, "shop")).isEmpty();
+        await().until(() -> ServiceRegistry.discover(client, "shop").contains("a"));
     }
 
     @Test
@@ -61,7 +61,7 @@ class ExamplesTest {
     @Test
     void shouldKeepBalancingWhileEtcdIsDown() throws InterruptedException {
         ServiceRegistry.register(client, "shop", "a");
-        Lease leaving = ServiceRegistry.register(client, "shop", "b");
+        KeptKey leaving = ServiceRegistry.register(client, "shop", "b");
         try (var balancer = new LoadBalancer(client, "shop")) {
             etcd.member(0).kill();
             assertThat(balancer.next()).contains("a");

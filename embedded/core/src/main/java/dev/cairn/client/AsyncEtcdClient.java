@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * The methods of {@link EtcdClient} that would block, as futures. They fail with {@link EtcdException}. Calls that are
@@ -21,7 +23,9 @@ public interface AsyncEtcdClient {
     CompletableFuture<Page> get(Query query);
 
     /** See {@link EtcdClient#scan}. Reads all keys at once, up to a quarter of the memory budget. */
-    CompletableFuture<List<KeyValue>> scan(Query query);
+    default CompletableFuture<List<KeyValue>> scan(Query query) {
+        throw new UnsupportedOperationException("scan");
+    }
 
     /** See {@link EtcdClient#put(String, String)}. */
     default CompletableFuture<Long> put(String key, String value) {
@@ -47,7 +51,9 @@ public interface AsyncEtcdClient {
     CompletableFuture<Long> put(Op.Put put);
 
     /** See {@link EtcdClient#delete(String)}. */
-    CompletableFuture<Boolean> delete(String key);
+    default CompletableFuture<Boolean> delete(String key) {
+        throw new UnsupportedOperationException("delete");
+    }
 
     /** See {@link EtcdClient#delete(KeyRange)}. */
     CompletableFuture<Long> delete(KeyRange keys);
@@ -56,23 +62,44 @@ public interface AsyncEtcdClient {
     CompletableFuture<TxnResult> commit(Txn txn);
 
     /** See {@link EtcdClient#compact}. */
-    CompletableFuture<Void> compact(long revision);
+    default CompletableFuture<Void> compact(long revision) {
+        throw new UnsupportedOperationException("compact");
+    }
 
     /** See {@link EtcdClient#watch(KeyRange, WatchOption...)}. */
-    CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options);
+    default CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options) {
+        throw new UnsupportedOperationException("watch");
+    }
 
     /** See {@link EtcdClient#lease}. */
     CompletableFuture<Lease> lease();
 
-    /** See {@link EtcdClient#lock}. Cancelling this future, or its timeout, leaves the queue. */
+    /**
+     * Takes the lock, starts the work, and releases the lock when the work's stage completes. The result never carries
+     * the lock, so nothing that its caller does can leak it. Cancelling the result, or its timeout, leaves the queue;
+     * work that has begun keeps the lock until it ends.
+     *
+     * <p>The result fails with a {@link java.util.concurrent.TimeoutException} if others have had the lock for the
+     * whole wait, and as {@code LEASE_LOST} as soon as the lock is lost.
+     */
+    default <T> CompletableFuture<T> withLock(
+            String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) {
+        throw new UnsupportedOperationException("withLock");
+    }
+
+    /** See {@link EtcdClient#lock}, and prefer {@link #withLock}. Cancelling this future, or its timeout, leaves the queue. */
     CompletableFuture<Lock> lock(String name);
 
     /** See {@link EtcdClient#tryLock}. */
-    CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait);
+    default CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) {
+        throw new UnsupportedOperationException("tryLock");
+    }
 
     /** See {@link EtcdClient#campaign}. Cancelling this future, or its timeout, ends the candidacy. */
     CompletableFuture<Leadership> campaign(String election, String value);
 
     /** See {@link EtcdClient#leader}. */
-    CompletableFuture<Optional<String>> leader(String election);
+    default CompletableFuture<Optional<String>> leader(String election) {
+        throw new UnsupportedOperationException("leader");
+    }
 }

@@ -3,6 +3,7 @@ package dev.cairn.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -84,6 +85,15 @@ public interface EtcdClient {
     Lease lease();
 
     /**
+     * Writes a key that lasts as long as this client, such as the registration of a service. The key has a lease with
+     * the {@linkplain #withSessionTtl session's TTL}. It is written again when the lease was lost, as after an outage,
+     * and when somebody deletes it. Returns after the first write.
+     */
+    default KeptKey keep(String key, String value) {
+        throw new UnsupportedOperationException("keep");
+    }
+
+    /**
      * Waits for the lock without a time limit, also through outages. Callers get it in the order of their arrival,
      * together with those of {@code etcdctl lock}; beyond 128 waiters of one node, other nodes may overtake. It is not reentrant. As in etcd, all keys under {@code name/} belong
      * to the lock, so one name must not be a folder of another.
@@ -97,6 +107,19 @@ public interface EtcdClient {
      */
     Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
 
+    /**
+     * Takes the lock like {@link #tryLock}, runs the work on this thread, and releases the lock however the work ends.
+     * If the lock is lost meanwhile, the work is interrupted.
+     *
+     * @throws TimeoutException if others have had the lock for the whole wait; the work has not run
+     * @throws EtcdException {@code LEASE_LOST} if the lock was lost before the work ended. Another holder may have run
+     *     beside the work
+     */
+    default <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work)
+            throws E, InterruptedException, TimeoutException {
+        throw new UnsupportedOperationException("withLock");
+    }
+
     /** Waits like {@link #lock} until this candidate leads. Others see the value, as with {@code etcdctl elect}. */
     Leadership campaign(String election, String value) throws InterruptedException;
 
@@ -104,10 +127,13 @@ public interface EtcdClient {
      * Campaigns until the candidacy is closed, and again after each loss. Does not block.
      *
      * <p>The callbacks alternate and never overlap. {@code onElected} may return at once, which keeps the lead, or do
-     * the leader's work: it is interrupted when the lead is lost or the candidacy closed. If it throws or closes the
+     * the leader's work: it is interrupted when the lead is lost, or another thread closes the
+     * leadership or the candidacy. If it throws or closes the
      * leadership, the candidate resigns and queues again. {@code onDeposed} follows each term, however that ends.
      */
-    Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed);
+    default Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed) {
+        throw new UnsupportedOperationException("elect");
+    }
 
     /** The value of the election's leader. */
     Optional<String> leader(String election);
@@ -121,10 +147,14 @@ public interface EtcdClient {
      * are silent, and what they and serializable reads have reported may be outdated. A slow listener skips to the
      * latest state, but misses no loss. Does not block.
      */
-    void addQuorumListener(Consumer<Boolean> listener);
+    default void addQuorumListener(Consumer<Boolean> listener) {
+        throw new UnsupportedOperationException("addQuorumListener");
+    }
 
     /** Removes a listener. A call that has begun may still run. */
-    void removeQuorumListener(Consumer<Boolean> listener);
+    default void removeQuorumListener(Consumer<Boolean> listener) {
+        throw new UnsupportedOperationException("removeQuorumListener");
+    }
 
     /** The same client with methods that do not block. */
     AsyncEtcdClient async();

@@ -1,5 +1,6 @@
 package dev.cairn.embedded;
 
+import dev.cairn.localclient.Connection;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -40,6 +41,7 @@ public final class EtcdClock {
             } else {
                 jump.run();
             }
+            cluster.connections().forEach(Connection::clockHasJumped);
         });
     }
 }

@@ -145,7 +145,8 @@ final class Candidate extends BackgroundActivity implements Candidacy {
 
         void end() {
             over.release();
-            if (closed || lock.lease().isLost()) {
+            // Work that has closed the leadership itself knows of its end.
+            if (closed || !lock.lease().isReleasedBy(thread)) {
                 // An interrupt closes the channel that its thread uses, which may block.
                 connection.callbacks.runNow(() -> leading.cancel(true));
             }

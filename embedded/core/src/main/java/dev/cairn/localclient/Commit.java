@@ -1,10 +1,12 @@
 package dev.cairn.localclient;
 
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Op;
 import dev.cairn.client.Txn;
 import dev.cairn.client.TxnResult;
+import dev.cairn.localclient.ExpiryLeases.Grant;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.time.Duration;
@@ -16,13 +18,14 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
-/** A transaction. For its keys that expire, it first grants one lease for each TTL, which nobody renews. */
+/** A transaction. For its keys that expire, it first gets one of the {@link ExpiryLeases} for each TTL. */
 final class Commit extends Operation<TxnResult> {
     private final Caller caller;
     private final Txn txn;
     private final TxnRequest.Builder request;
     private final List<Op> operations;
-    private final Map<Duration, Long> leases = new HashMap<>();
+    private final Map<Duration, Grant> leases = new HashMap<>();
+    private boolean repeated;
 
     Commit(Caller caller, Txn txn) {
         this.caller = caller;
@@ -46,11 +49,11 @@ final class Commit extends Operation<TxnResult> {
     }
 
     private void grant(Duration ttl) {
-        Consumer<LeaseGrantResponse> next = granted -> {
-            leases.put(ttl, granted.getID());
+        Consumer<Grant> next = granted -> {
+            leases.put(ttl, granted);
             begin();
         };
-        run(caller.grant(Caller.secondsOf(ttl)), next, this::fail);
+        run(caller.connection().expiryLeases.grant(caller, Caller.secondsOf(ttl)), next, this::fail);
     }
 
     private void send() {
@@ -60,12 +63,25 @@ final class Commit extends Operation<TxnResult> {
                 operations.stream().allMatch(Op.Get.class::isInstance) ? Call.Kind.REPEATABLE : Call.Kind.WRITE;
         Operation<TxnResult> call = new Call<>(
                 caller, KVGrpc.getTxnMethod(), request.build(), kind, response -> Messages.result(txn, response));
-        run(call, this::committed, this::fail);
+        run(call, this::committed, this::failed);
+    }
+
+    /** Somebody may have revoked a shared lease. The transaction was then refused as a whole, so it can be repeated. */
+    private void failed(EtcdException failure) {
+        if (failure.reason() == Reason.LEASE_LOST
+                && !repeated
+                && leases.values().removeIf(Grant::shared)) {
+            repeated = true;
+            caller.connection().expiryLeases.forget();
+            begin();
+        } else {
+            fail(failure);
+        }
     }
 
     private void attachLeases(List<Op> branch, IntFunction<RequestOp.Builder> messages) {
         for (int i = 0; i < branch.size(); i++) {
-            Optional<Long> lease = ttlOf(branch.get(i)).map(leases::get);
+            Optional<Long> lease = ttlOf(branch.get(i)).map(leases::get).map(Grant::id);
             if (lease.isPresent()) {
                 messages.apply(i).getRequestPutBuilder().setLease(lease.get());
             }
@@ -76,7 +92,9 @@ final class Commit extends Operation<TxnResult> {
     private void committed(TxnResult result) {
         (result.succeeded() ? txn.success() : txn.failure())
                 .forEach(ran -> ttlOf(ran).ifPresent(leases::remove));
-        leases.values().forEach(unused -> caller.connection().revocations.revoke(caller, unused, null, () -> {}));
+        leases.values().stream()
+                .filter(unused -> !unused.shared())
+                .forEach(unused -> caller.connection().revocations.revoke(caller, unused.id(), null, () -> {}));
         succeed(result);
     }
 }

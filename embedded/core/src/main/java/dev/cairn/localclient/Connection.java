@@ -40,6 +40,7 @@ public final class Connection {
             0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> threads.newThread("etcd-decode", task));
 
     final Revocations revocations = new Revocations();
+    final ExpiryLeases expiryLeases = new ExpiryLeases();
     final Contenders contenders;
     final QuorumMonitor quorum;
 
@@ -188,6 +189,11 @@ public final class Connection {
             decoder.setKeepAliveTime(0, TimeUnit.NANOSECONDS);
             callbacks.close();
         });
+    }
+
+    /** Call after the cluster's clock has jumped: a lease that keys share may then have less time left than it seems. */
+    public void clockHasJumped() {
+        thread.execute(expiryLeases::forget);
     }
 
     /** Lets the calls that end from now on say why. */

@@ -104,12 +104,20 @@ final class Contender extends Operation<Optional<HeldLock>> {
         Txn entry = Txn.when(Compare.absent(key))
                 .then(Op.put(key, value).with(own), Op.get(Query.key(key)))
                 .otherwise(Op.get(Query.key(key)));
-        Operation<KeyValue> entering = caller.repeatable(KVGrpc.getTxnMethod(), Messages.txn(entry))
-                .map(response ->
-                        Messages.result(entry, response).pages().get(0).first().orElseThrow());
+        TxnRequest.Builder request = Messages.txn(entry).toBuilder();
+        if (caller.connection().thread.now() - createdNanos >= waitNanos) {
+            // A contender that will not wait enters only an empty queue. Otherwise such contenders would give up behind
+            // each other, while nobody has the lock.
+            KeyRange queue = queueOf(name).keys();
+            request.getCompareBuilder(0).setKey(Messages.wrap(queue.start())).setRangeEnd(Messages.wrap(queue.end()));
+        }
+        Operation<Optional<KeyValue>> entering = caller.repeatable(KVGrpc.getTxnMethod(), request.build())
+                .map(response -> Messages.result(entry, response).pages().get(0).first());
         run(
                 entering,
-                entered -> readPredecessor(new HeldLock(caller, own, key, entered.createRevision())),
+                entered -> entered.ifPresentOrElse(
+                        found -> readPredecessor(new HeldLock(caller, own, key, found.createRevision())),
+                        () -> succeed(Optional.empty())),
                 this::failed);
     }
 

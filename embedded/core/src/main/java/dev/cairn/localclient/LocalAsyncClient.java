@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** The client whose methods do not block. Immutable. */
 record LocalAsyncClient(Caller caller) implements AsyncEtcdClient {
@@ -81,6 +83,12 @@ record LocalAsyncClient(Caller caller) implements AsyncEtcdClient {
     @Override
     public CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) {
         return caller.tryLock(name, wait).async();
+    }
+
+    @Override
+    public <T> CompletableFuture<T> withLock(
+            String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) {
+        return LockScope.start(caller, name, wait, work);
     }
 
     @Override

@@ -5,11 +5,13 @@ import dev.cairn.client.Candidacy;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.Event;
+import dev.cairn.client.KeptKey;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.KeyValue;
 import dev.cairn.client.Leadership;
 import dev.cairn.client.Lease;
 import dev.cairn.client.Lock;
+import dev.cairn.client.LockedWork;
 import dev.cairn.client.Op;
 import dev.cairn.client.Page;
 import dev.cairn.client.Query;
@@ -25,6 +27,7 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Spliterator;
 import java.util.Spliterators;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -146,6 +149,14 @@ public final class LocalClient implements EtcdClient {
     }
 
     @Override
+    public KeptKey keep(String key, String value) {
+        Keeper keeper = new Keeper(caller, key, value);
+        return caller.request(keeper.firstWrite())
+                .orDispose(kept -> keeper.abort())
+                .await();
+    }
+
+    @Override
     public Lock lock(String name) throws InterruptedException {
         return campaign(name, "");
     }
@@ -153,6 +164,12 @@ public final class LocalClient implements EtcdClient {
     @Override
     public Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException {
         return caller.tryLock(name, wait).awaitInterruptibly();
+    }
+
+    @Override
+    public <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work)
+            throws E, InterruptedException, TimeoutException {
+        return LockScope.run(caller, name, wait, work);
     }
 
     @Override

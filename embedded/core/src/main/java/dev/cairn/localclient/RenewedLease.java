@@ -54,6 +54,7 @@ final class RenewedLease implements Lease, Activity {
     private State state = State.HELD;
     private long confirmedNanos;
     private long givenUpNanos;
+    private @Nullable Thread givenUpBy;
 
     private RenewedLease(Caller caller, LeaseGrantResponse granted, long sentNanos) {
         this.caller = caller;
@@ -164,11 +165,19 @@ final class RenewedLease implements Lease, Activity {
         }
     }
 
+    /** Whether this thread has closed the lease. */
+    boolean isReleasedBy(@Nullable Thread thread) {
+        synchronized (lock) {
+            return state == State.RELEASED && givenUpBy == thread;
+        }
+    }
+
     /** The first end counts. Returns its time. */
     private long giveUp(State end) {
         synchronized (lock) {
             if (state == State.HELD) {
                 state = end;
+                givenUpBy = Thread.currentThread();
                 givenUpNanos = connection.thread.now();
             }
             return givenUpNanos;

@@ -167,7 +167,7 @@ class DoctorTest {
         assertThat(kinds()).containsExactly("different-versions");
         assertThat(states()).containsExactly(State.HEALTHY, State.UNKNOWN, State.UNKNOWN);
         report(3).setAppliedIndex(1);
-        assertThat(kinds()).containsExactly("member-behind");
+        assertThat(kinds()).containsExactly("member-behind", "different-versions");
     }
 
     @Test

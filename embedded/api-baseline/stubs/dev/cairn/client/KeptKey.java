@@ -1,0 +1,8 @@
+package dev.cairn.client;
+
+import java.util.concurrent.CompletableFuture;
+
+public interface KeptKey extends AutoCloseable {
+    CompletableFuture<Void> ended();
+    void close();
+}

@@ -1,0 +1,13 @@
+package dev.cairn.client;
+
+import java.util.concurrent.CompletableFuture;
+
+/** A key that the client keeps in the store while it runs; see {@link EtcdClient#keep}. Thread-safe. */
+public interface KeptKey extends AutoCloseable {
+    /** Completes when the key or its member is closed. Fails if the cluster refuses the key, as with {@code DENIED}. */
+    CompletableFuture<Void> ended();
+
+    /** Deletes the key, and waits for that within the timeout. It goes on in the background. Idempotent. */
+    @Override
+    void close();
+}

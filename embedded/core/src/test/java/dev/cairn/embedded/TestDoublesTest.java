@@ -1,0 +1,46 @@
+package dev.cairn.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.client.AsyncEtcdClient;
+import dev.cairn.client.Candidacy;
+import dev.cairn.client.EtcdClient;
+import dev.cairn.client.KeptKey;
+import dev.cairn.client.Leadership;
+import dev.cairn.client.Lease;
+import dev.cairn.client.Lock;
+import dev.cairn.client.Watch;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A method that is added to an interface needs a default, or the test doubles of users would no longer compile. */
+class TestDoublesTest {
+    static Stream<Arguments> interfaces() {
+        return Stream.of(
+                Arguments.of(
+                        EtcdClient.class,
+                        "as async campaign commit compact delete get leader lease lock observe observeLeader put scan"
+                                + " tryLock watch watch withSessionTtl withTimeout"),
+                Arguments.of(AsyncEtcdClient.class, "campaign commit delete get get lease lock put"),
+                Arguments.of(Candidacy.class, "close ended leadership"),
+                Arguments.of(KeptKey.class, "close ended"),
+                Arguments.of(Leadership.class, "proclaim"),
+                Arguments.of(Lease.class, "close id isAlive lost"),
+                Arguments.of(Lock.class, "close fencingToken isHeld key lost"),
+                Arguments.of(Watch.class, "close ended forEach poll take"));
+    }
+
+    /** These lists are those of each interface's first build, and must never grow. */
+    @ParameterizedTest
+    @MethodSource("interfaces")
+    void shouldRequireOnlyTheMethodsOfItsFirstBuild(Class<?> type, String first) {
+        assertThat(Stream.of(type.getDeclaredMethods())
+                        .filter(method -> Modifier.isAbstract(method.getModifiers()))
+                        .map(Method::getName))
+                .containsExactlyInAnyOrder(first.split(" "));
+    }
+}
