@@ -48,6 +48,7 @@ public final class EtcdNode implements AutoCloseable {
         public Builder quota(long bytes) { throw new Error(); }
         public Builder history(Duration retention) { throw new Error(); }
         public Builder autoRepair(boolean enabled) { throw new Error(); }
+        public Builder repairEmptyDataDir(boolean enabled) { throw new Error(); }
         public Builder replica(boolean enabled) { throw new Error(); }
         public Builder option(String name, String value) { throw new Error(); }
         public Builder restore(Path snapshot) throws InterruptedException { throw new Error(); }

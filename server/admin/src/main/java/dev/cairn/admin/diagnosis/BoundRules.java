@@ -107,7 +107,10 @@ final class BoundRules {
                 .findFirst()
                 .map(period -> FindingKind.STEADY_GROWTH
                         .finding(
-                                period.equals(PERIODS.get(PERIODS.size() - 1)) ? Severity.NOTICE : Severity.WARNING,
+                                period.equals(PERIODS.get(PERIODS.size() - 1))
+                                                && steadyGrowth(resource, period) < 5 * COUNT_GROWTH_MIN
+                                        ? Severity.NOTICE
+                                        : Severity.WARNING,
                                 "The " + bound.title + " of " + Texts.name(member) + " keep growing")
                         .addEvidence("it has " + resource.getUsed(resource.getUsedCount() - 1) + ", which is "
                                 + steadyGrowth(resource, period) + " more than "

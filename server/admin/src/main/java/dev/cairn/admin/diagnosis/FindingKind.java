@@ -14,6 +14,10 @@ public enum FindingKind {
             Runbook.REPLACE_A_MEMBER,
             "Clients get different data from them. Take the wrong endpoints from the clients, save what was written"
                     + " there, and add those members to the right cluster with empty directories."),
+    OTHER_FOUNDING(
+            Runbook.LOST_QUORUM,
+            "Delete no directory: the refused member may have the only copy of the data. Stop all members, and compare"
+                    + " them as docs/recovery.md#founding-ids says."),
     NO_LEADER(
             Runbook.LOST_QUORUM,
             "Start or reconnect the missing members. Recover from the survivors only if a majority is lost for good."),
@@ -80,6 +84,9 @@ public enum FindingKind {
     REJECTED_REQUESTS(
             Runbook.HEAVY_CLIENTS,
             "Check the clients' logins, requests and endpoints. After a restore, restart clients that keep revisions."),
+    EARLY_COMPACTION(
+            Runbook.NO_COMPACTION,
+            "Raise --auto-compaction-retention, or let the client that compacts keep more history."),
     FUTURE_WATCHES(
             Runbook.RESTORE,
             "They get no events until then, so their caches are stale. This follows a restore without"

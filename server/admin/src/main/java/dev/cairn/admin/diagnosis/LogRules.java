@@ -46,7 +46,19 @@ final class LogRules {
             warning("rejected stream from remote peer", 3, FindingKind.FOREIGN_PEER, "A removed member calls %s"),
             warning("ignored streaming request; ID", 3, FindingKind.FOREIGN_PEER, "A peer mistakes %s for another"),
             warning("request cluster ID mismatch", 3, FindingKind.FOREIGN_PEER, "Another cluster calls %s"),
-            warning("ignoring a member", 1, FindingKind.FOREIGN_PEER, "A peer with other data calls %s"),
+            warning("ignoring a member whose data", 1, FindingKind.FOREIGN_PEER, "A peer with other data calls %s"),
+            new Rule(
+                    "ignoring a member of another founding",
+                    1,
+                    FindingKind.OTHER_FOUNDING,
+                    Severity.CRITICAL,
+                    "A peer of %s has the data of another founding of this cluster"),
+            new Rule(
+                    "ignoring a member that knows",
+                    1,
+                    FindingKind.OTHER_FOUNDING,
+                    Severity.CRITICAL,
+                    "A peer knows %s by another data directory, so one of them has lost its data"),
             warning("prefix exceeds its soft quota", 1, FindingKind.LOW_SPACE, "A prefix on %s is above its quota"));
 
     private LogRules() {}
@@ -65,7 +77,10 @@ final class LogRules {
         for (MemberOverview member : cluster.members()) {
             for (Tally line : Examination.vitals(member).getWarningsList()) {
                 for (Rule rule : RULES) {
-                    if (line.getText().startsWith(rule.message()) && line.getCount() >= rule.least()) {
+                    // A member under repair calls with its old ID, and is called by it.
+                    boolean isOfRepair = rule.kind() == FindingKind.FOREIGN_PEER
+                            && Examination.vitals(member).getRecentRepair();
+                    if (line.getText().startsWith(rule.message()) && line.getCount() >= rule.least() && !isOfRepair) {
                         findings.add(rule.kind()
                                 .finding(rule.severity(), rule.summary().replace("%s", Texts.name(member)))
                                 .addMembers(member.getId())

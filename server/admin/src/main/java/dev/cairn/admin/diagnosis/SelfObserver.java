@@ -49,6 +49,9 @@ public final class SelfObserver {
     /** More than reports are apart, plus the time that a sound member takes to apply an entry. */
     private static final int COMMITTED_SECONDS = 4;
 
+    /** The minute for which warnings are kept, and the time in which the peers learn of the new member. */
+    private static final long RECENT_REPAIR_MILLIS = 75_000;
+
     private static final int SYNC_SECONDS = 6;
     private static final int FULL_QUEUE_SECONDS = 5;
     private static final int RECENT_SECONDS = 600;
@@ -273,6 +276,8 @@ public final class SelfObserver {
                         TimeUnit.NANOSECONDS.toMillis(replication.log().busyNanos(System.nanoTime())))
                 .setDefragmenting(metrics.disk.defragInflight.value() > 0);
         clients.addFutureWatches(vitals);
+        vitals.setRecentRepair(replication.cluster().view().replaced().stream()
+                .anyMatch(repair -> Math.abs(vitals.getTimeMillis() - repair.atMillis()) < RECENT_REPAIR_MILLIS));
         for (PeerLink.Builder link : vitals.getLinksBuilderList()) {
             links.addTo(link.setActive(replication.peers().isActive(link.getMember())));
         }

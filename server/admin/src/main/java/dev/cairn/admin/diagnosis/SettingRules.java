@@ -1,20 +1,28 @@
 package dev.cairn.admin.diagnosis;
 
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.Diagnosis.Detail;
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.Tally;
+import dev.cairn.proto.cairnpb.Window;
 import dev.cairn.proto.cairnpb.WrongAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** Findings from comparing the members' settings, versions and addresses. Stateless. */
 final class SettingRules {
+    // Compaction is too early if this many calls in a minute, and this share of all reads, ask for lost revisions.
+    private static final long COMPACTED_CALLS_MIN = 10;
+    private static final long COMPACTED_PERCENT_MIN = 10;
+
     private SettingRules() {}
 
     /** A caller without a login learns only that settings differ. Nobody learns the fingerprint of a key. */
@@ -39,7 +47,38 @@ final class SettingRules {
                     .forEach(address -> findings.add(wrongAddress(member, address, detail)));
         }
         sharedClientUrls(cluster).forEach(findings::add);
+        earlyCompaction(cluster, detail).ifPresent(findings::add);
         return findings;
+    }
+
+    private static Optional<Finding.Builder> earlyCompaction(Examination cluster, Detail detail) {
+        List<Window> minutes = cluster.members().stream()
+                .map(member -> Examination.window(member, Windows.MINUTE_SECONDS))
+                .toList();
+        long refused = minutes.stream()
+                .flatMap(minute -> minute.getRejectionsList().stream())
+                .filter(rejection -> rejection.getText().equals(EtcdError.COMPACTED.message()))
+                .mapToLong(Tally::getCount)
+                .sum();
+        long reads = refused
+                + minutes.stream()
+                        .mapToLong(minute -> minute.getReads().getCount())
+                        .sum();
+        if (refused < COMPACTED_CALLS_MIN || 100 * refused < COMPACTED_PERCENT_MIN * reads) {
+            return Optional.empty();
+        }
+        Finding.Builder finding = FindingKind.EARLY_COMPACTION
+                .finding(Severity.WARNING, "History is compacted while clients still need it")
+                .addEvidence(refused + " of " + reads + " reads in the last minute asked for a compacted revision");
+        cluster.member(cluster.leader())
+                .map(leader -> Examination.vitals(leader)
+                        .getSettingsOrDefault(SharedSetting.AUTO_COMPACTION_RETENTION.flag(), ""))
+                .filter(retention -> !retention.isEmpty() && detail != Detail.PUBLIC)
+                .ifPresent(retention -> finding.addEvidence(
+                        retention.equals("0")
+                                ? "the leader does not compact by itself, so a client does"
+                                : "the leader has --auto-compaction-retention=" + retention));
+        return Optional.of(finding);
     }
 
     private static String version(MemberOverview member) {

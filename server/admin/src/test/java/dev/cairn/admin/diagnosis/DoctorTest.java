@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.CertificateExpiry;
 import dev.cairn.proto.cairnpb.ClientLoad;
@@ -650,6 +651,29 @@ class DoctorTest {
         assertThat(only("running-out", Severity.WARNING)).contains("--max-concurrent-streams");
         use(Bound.WATCHERS, 0, 0L, 300L, 600L, 900L);
         assertThat(only("steady-growth", Severity.NOTICE)).contains("900 more than 30 s ago");
+    }
+
+    @Test
+    void shouldNameTheRetentionWhenClientsAskForCompactedRevisions() {
+        vitals(1).putSettings("auto-compaction-retention", "1s");
+        minute(2).addRejectionsBuilder().setText(EtcdError.COMPACTED.message()).setCount(40);
+        assertThat(DiagnosisText.of(diagnose(Detail.USER))).contains("WARNING", "--auto-compaction-retention=1s");
+        assertThat(diagnose(Detail.PUBLIC).toString()).doesNotContain("=1s");
+    }
+
+    @Test
+    void shouldTellAnotherFoundingFromTheTracesOfARepair() {
+        vitals(1)
+                .setRecentRepair(true)
+                .addWarningsBuilder()
+                .setText("rejected stream from remote peer")
+                .setCount(5);
+        assertThat(kinds()).isEmpty();
+        vitals(1)
+                .addWarningsBuilder()
+                .setText("ignoring a member of another founding; see docs")
+                .setCount(1);
+        assertThat(only("other-founding", Severity.CRITICAL)).contains("Delete no directory");
     }
 
     @Test
