@@ -75,7 +75,8 @@
     <micrometer.version>1.17.3</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.8</logback.version>
-    <gson.version>2.15.0</gson.version>
+    <!-- From 2.15 on, its strict mode refuses unpaired surrogates, which etcd accepts. -->
+    <gson.version>2.14.0</gson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
