@@ -15,6 +15,8 @@
   <description>Settings of the artifacts that applications depend on.</description>
 
   <modules>
+    <module>client-core</module>
+    <module>client</module>
     <module>core</module>
     <module>junit5</module>
     <module>micrometer</module>
@@ -38,7 +40,7 @@
           <configuration>
             <doclint>all,-missing</doclint>
             <detectOfflineLinks>false</detectOfflineLinks>
-            <excludePackageNames>dev.cairn.localclient:dev.cairn.logging:dev.cairn.junit5.resolver</excludePackageNames>
+            <excludePackageNames>dev.cairn.clientcore:dev.cairn.clientcore.*:dev.cairn.remote:dev.cairn.localclient:dev.cairn.logging:dev.cairn.junit5.resolver</excludePackageNames>
             <legacyMode>true</legacyMode>
             <quiet>true</quiet>
           </configuration>

@@ -66,6 +66,9 @@
               </oldVersion>
               <newVersions>
                 <configurationFile>
+                  <path>${project.basedir}/../client/target/cairn-client-${project.version}.jar</path>
+                </configurationFile>
+                <configurationFile>
                   <path>${project.basedir}/../core/target/cairn-embedded-${project.version}.jar</path>
                 </configurationFile>
                 <configurationFile>
@@ -83,6 +86,7 @@
                   <include>dev.cairn.micrometer</include>
                 </includes>
                 <excludes>
+                  <exclude>dev.cairn.client.shaded</exclude>
                   <exclude>dev.cairn.junit5.resolver</exclude>
                 </excludes>
                 <onlyModified>true</onlyModified>

@@ -15,6 +15,11 @@
 
   <properties>
     <module.name>dev.cairn.embedded</module.name>
+    <!--
+      Scripts that list the jars by hand do not know cairn-client. The manifest names it for them, where a Maven
+      repository has it. The build puts a copy at the same distance from this module's jar.
+    -->
+    <client.directory>cairn-client/${project.version}</client.directory>
   </properties>
 
   <dependencies>
@@ -31,6 +36,15 @@
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-virtual</artifactId>
+    </dependency>
+    <!-- This jar gets its own copy of the client's implementation, which shares gRPC with the server. -->
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-client-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-client</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -51,6 +65,29 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>copy-client</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>../${client.directory}</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>../client/target</directory>
+                  <includes>
+                    <include>cairn-client-${project.version}.jar</include>
+                  </includes>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-shade-plugin</artifactId>
         <version>3.6.2</version>
         <executions>
@@ -63,6 +100,7 @@
               <artifactSet>
                 <excludes>
                   <exclude>org.slf4j:slf4j-api</exclude>
+                  <exclude>dev.cairn:cairn-client</exclude>
                   <!-- Their native functions are bound by class name, so they cannot be relocated. -->
                   <exclude>com.github.jnr:jffi</exclude>
                   <exclude>com.github.luben:zstd-jni</exclude>
@@ -89,6 +127,9 @@
                     <include>META-INF/services/io.opentelemetry.*</include>
                   </includes>
                   <excludes>
+                    <!-- The API and the remote transport come with cairn-client. -->
+                    <exclude>dev/cairn/client/**</exclude>
+                    <exclude>dev/cairn/remote/**</exclude>
                     <!-- Replaced by a relocation. -->
                     <exclude>jnr/ffi/util/ref/FinalizableReferenceQueue*</exclude>
                     <!-- Large parts that the server does not use. -->
@@ -196,6 +237,7 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <manifestEntries>
                     <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+                    <Class-Path>../../${client.directory}/cairn-client-${project.version}.jar</Class-Path>
                   </manifestEntries>
                 </transformer>
               </transformers>

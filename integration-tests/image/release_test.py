@@ -66,7 +66,8 @@ class ReleaseTest(ContainerTest):
         self.assertNotIn("junit-jupiter", listed)
 
     def test_has_sources_and_javadoc_of_each_library(self):
-        for module, name in ("embedded", "EtcdNode"), ("junit5", "EtcdTest"), ("micrometer", "EtcdMetrics"):
+        names = {"client": "EtcdClient", "embedded": "EtcdNode", "junit5": "EtcdTest", "micrometer": "EtcdMetrics"}
+        for module, name in names.items():
             for suffix, extension in (".jar", "class"), ("-sources.jar", "java"), ("-javadoc.jar", "html"):
                 with ZipFile(artifact(f"cairn-{module}", suffix)) as jar:
                     self.assertIn(f"dev/cairn/{module}/{name}.{extension}", jar.namelist())

@@ -39,6 +39,11 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
+      <artifactId>cairn-client-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
       <artifactId>cairn-virtual</artifactId>
       <scope>test</scope>
     </dependency>
@@ -90,10 +95,9 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <!-- The client is compiled here too, because its jar is relocated. -->
+              <!-- The way from the client to a member is compiled here too, because its jar is relocated. -->
               <compileSourceRoots>
                 <root>${project.basedir}/src/test/java</root>
-                <root>${project.basedir}/../../embedded/core/src/main/java/dev/cairn/client</root>
                 <root>${project.basedir}/../../embedded/core/src/main/java/dev/cairn/localclient</root>
               </compileSourceRoots>
             </configuration>

@@ -16,8 +16,8 @@ public interface AsyncEtcdClient {
     CompletableFuture<Long> delete(KeyRange keys);
     CompletableFuture<TxnResult> commit(Txn txn);
     CompletableFuture<Lease> lease();
-    CompletableFuture<Lock> lock(String name);
-    CompletableFuture<Leadership> campaign(String election, String value);
+    @Deprecated CompletableFuture<Lock> lock(String name);
+    @Deprecated CompletableFuture<Leadership> campaign(String election, String value);
     default CompletableFuture<List<KeyValue>> scan(Query query) { throw new Error(); }
     default CompletableFuture<Long> put(String key, byte[] value) { throw new Error(); }
     default CompletableFuture<Long> put(String key, String value, Lease lease) { throw new Error(); }
@@ -25,8 +25,9 @@ public interface AsyncEtcdClient {
     default CompletableFuture<Boolean> delete(String key) { throw new Error(); }
     default CompletableFuture<Void> compact(long revision) { throw new Error(); }
     default CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options) { throw new Error(); }
-    default CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) { throw new Error(); }
+    @Deprecated default CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) { throw new Error(); }
     default CompletableFuture<Optional<String>> leader(String election) { throw new Error(); }
 
     default <T> CompletableFuture<T> withLock(String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) { throw new Error(); }
+    default CompletableFuture<KeyCache> cache(String prefix) { throw new Error(); }
 }

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-public interface EtcdClient {
+public interface EtcdClient extends AutoCloseable {
     default Optional<KeyValue> get(String key) { throw new Error(); }
     Page get(Query query);
     Stream<KeyValue> scan(Query query);
@@ -40,4 +40,8 @@ public interface EtcdClient {
 
     default <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work) throws E, InterruptedException, TimeoutException { throw new Error(); }
     default KeptKey keep(String key, String value) { throw new Error(); }
+    default KeyCache cache(String prefix) { throw new Error(); }
+    default void close() { throw new Error(); }
+    static EtcdClient connect(String... endpoints) { throw new Error(); }
+    static EtcdClientBuilder builder() { throw new Error(); }
 }

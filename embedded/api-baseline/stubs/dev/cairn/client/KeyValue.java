@@ -14,4 +14,5 @@ public final class KeyValue {
     public boolean equals(Object other) { throw new Error(); }
     public int hashCode() { throw new Error(); }
     public String toString() { throw new Error(); }
+    public int valueSize() { throw new Error(); }
 }

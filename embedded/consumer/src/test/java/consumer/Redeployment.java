@@ -65,8 +65,7 @@ public final class Redeployment {
     public static void main(String[] arguments) throws Exception {
         ReferenceQueue<ClassLoader> collected = new ReferenceQueue<>();
         WeakReference<ClassLoader> loader = deploy(collected);
-        // JDK 17 keeps the class loader that has last linked the methods of a record.
-        deploy(new ReferenceQueue<>());
+
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!loader.refersTo(null) && deadline - System.nanoTime() > 0) {
             System.gc();

@@ -108,10 +108,23 @@ public enum EtcdError {
     RANGE_STREAM_SORT(Status.Code.UNIMPLEMENTED, "RangeStream does not support custom sort orders"),
     RANGE_STREAM_FILTERS(Status.Code.UNIMPLEMENTED, "RangeStream does not support revision filters");
 
+    /** Cairn refuses a call with this text while it cannot record it. Nothing has been done. */
+    public static final String AUDIT_BLOCKED_TEXT =
+            "etcdserver: the audit cannot be written, and --audit-sync requires it";
+
+    /** Separates code and message where a status was converted to text. */
+    private static final String TEXT_OF_STATUS = " desc = ";
+
     private final Status status;
 
     EtcdError(Status.Code code, String message) {
         this.status = code.toStatus().withDescription(message);
+    }
+
+    /** Returns the message in the reason for which a watch was cancelled, which may begin with the code. */
+    public static String descriptionIn(String cancelReason) {
+        int begin = cancelReason.indexOf(TEXT_OF_STATUS);
+        return begin < 0 ? cancelReason : cancelReason.substring(begin + TEXT_OF_STATUS.length());
     }
 
     public Status status() {

@@ -1,7 +1,7 @@
 package dev.cairn.embedded;
 
 import dev.cairn.client.EtcdClient;
-import dev.cairn.localclient.LocalClient;
+import dev.cairn.clientcore.BlockingClient;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptor;
 import java.net.URI;
@@ -72,7 +72,7 @@ public class EmbeddedEtcd implements AutoCloseable {
 
     /** A client in this JVM. Each call goes to the first member that has a leader. */
     public EtcdClient client() {
-        return new LocalClient(cluster.connection());
+        return new BlockingClient(cluster.connection());
     }
 
     /** All members, whether they run or not. */

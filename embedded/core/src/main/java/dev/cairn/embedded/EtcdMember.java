@@ -1,11 +1,10 @@
 package dev.cairn.embedded;
 
 import dev.cairn.client.EtcdClient;
+import dev.cairn.clientcore.BlockingClient;
+import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.localclient.Connection;
-import dev.cairn.localclient.Endpoint;
-import dev.cairn.localclient.LocalClient;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.server.EtcdServer;
 import dev.cairn.storage.recovery.DiskStorage;
 import dev.cairn.storage.recovery.Storage;
@@ -46,7 +45,7 @@ public final class EtcdMember {
         }
         this.storage =
                 settings.dataDirectory() == null ? new MemoryStorage(config.heapBytes()) : new DiskStorage(config);
-        this.connection = new Connection(this::port, false, config.heapBytes(), NanoClock.SYSTEM, failure -> {});
+        this.connection = new Connection(this::port, false, config.heapBytes(), System::nanoTime, failure -> {});
     }
 
     /** The name in etcd's list of members. */
@@ -94,7 +93,7 @@ public final class EtcdMember {
 
     /** A client in this JVM that uses only this member. It waits through the member's restarts. */
     public EtcdClient client() {
-        return new LocalClient(connection);
+        return new BlockingClient(connection);
     }
 
     /** Why the member has stopped by itself, for example after a failed write to its disk. */

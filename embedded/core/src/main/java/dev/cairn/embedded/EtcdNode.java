@@ -1,10 +1,10 @@
 package dev.cairn.embedded;
 
 import dev.cairn.client.EtcdClient;
+import dev.cairn.clientcore.BlockingClient;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
 import dev.cairn.gotext.GoDuration;
-import dev.cairn.localclient.LocalClient;
 import dev.cairn.member.membership.Member;
 import java.io.IOException;
 import java.net.URI;
@@ -43,12 +43,12 @@ import org.jspecify.annotations.Nullable;
 public final class EtcdNode implements AutoCloseable {
     private final ServerConfig config;
     private final NodeSupervisor supervisor;
-    private final LocalClient client;
+    private final BlockingClient client;
 
-    private EtcdNode(ServerConfig config, UnaryOperator<LocalClient> login) {
+    private EtcdNode(ServerConfig config, UnaryOperator<BlockingClient> login) {
         this.config = config;
         supervisor = new NodeSupervisor(config);
-        client = login.apply(new LocalClient(supervisor.connection));
+        client = login.apply(new BlockingClient(supervisor.connection));
     }
 
     /** Returns a builder. Only the data directory is required. */
@@ -199,7 +199,7 @@ public final class EtcdNode implements AutoCloseable {
         private final Map<String, String> options = new LinkedHashMap<>(Map.of("name", "default"));
         private @Nullable Path dataDirectory;
         private long memoryBytes = 256 << 20;
-        private UnaryOperator<LocalClient> login = UnaryOperator.identity();
+        private UnaryOperator<BlockingClient> login = UnaryOperator.identity();
 
         private Builder() {}
 

@@ -1,13 +1,12 @@
 package dev.cairn.embedded;
 
+import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.config.EtcdUrl;
-import dev.cairn.localclient.Connection;
-import dev.cairn.localclient.Endpoint;
 import dev.cairn.logging.Loggers;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.RaftGroup;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.peers.PeerRoutes;
 import dev.cairn.virtual.VirtualClock;
 import java.nio.file.Path;
@@ -64,7 +63,7 @@ final class LocalCluster {
         Path directory = settings.dataDirectory();
         this.claim = directory == null ? null : new DirectoryClaim(directory);
         this.connection = new Connection(
-                this::port, settings.options().size() > 1, settings.heapBytes(), NanoClock.SYSTEM, failure -> {});
+                this::port, settings.options().size() > 1, settings.heapBytes(), System::nanoTime, failure -> {});
     }
 
     static LocalCluster start(Settings settings) {
@@ -385,6 +384,7 @@ final class LocalCluster {
                 closeFrom(0);
             }
         }
+        SharedThreads.forgetRecords();
         Loggers.flush(Loggers.CLOSE_LIMIT);
     }
 

@@ -1,10 +1,11 @@
 package dev.cairn.embedded;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.FileFailures;
-import dev.cairn.localclient.Endpoint;
+import dev.cairn.localclient.InProcessEndpoint;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
@@ -78,7 +79,7 @@ final class MemberRun {
     private CompletableFuture<Void> dutiesResumed = networkResumed;
 
     /** Null while the clients are cut off, and after the end. Written under the lock. */
-    private volatile @Nullable Endpoint port;
+    private volatile @Nullable InProcessEndpoint port;
 
     /** What differs between the members of tests and of applications; see {@link MemberHost}. */
     record Host(
@@ -161,7 +162,7 @@ final class MemberRun {
 
     private void openPort() {
         ClientPort.Content content = member.content();
-        port = new Endpoint(
+        port = new InProcessEndpoint(
                 new InProcessPort(
                         content.services(), content.tracer(), loops.group().next()),
                 this::checkQuorum,
@@ -178,7 +179,7 @@ final class MemberRun {
     }
 
     private void closePort() {
-        Endpoint open = port;
+        InProcessEndpoint open = port;
         port = null;
         if (open != null) {
             open.port().close();

@@ -1,15 +1,14 @@
 package dev.cairn.embedded;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.Notice;
+import dev.cairn.clientcore.StateListeners;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.FileFailures;
-import dev.cairn.localclient.Connection;
-import dev.cairn.localclient.Notice;
-import dev.cairn.localclient.StateListeners;
 import dev.cairn.logging.Loggers;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.Supervisor;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.server.Supervision;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.threads.OutOfMemory;
@@ -82,8 +81,9 @@ final class NodeSupervisor {
                 () -> running().flatMap(MemberRun::port),
                 false,
                 config.heapBytes(),
-                NanoClock.SYSTEM,
+                System::nanoTime,
                 cause -> stop(failedBy(cause)));
+        connection.setStarting(true);
         metrics = new MemberMetrics(connection::notifyListener);
         leadership = new StateListeners(connection, this::isLeader);
         ready = new Notice<>(connection);
@@ -168,6 +168,7 @@ final class NodeSupervisor {
         checkPeerPort(run);
         Runnable onServing = () -> {
             leadership.changed();
+            connection.setStarting(false);
             ready.complete(null);
         };
         return run.supervised(onServing, () -> {
@@ -252,6 +253,7 @@ final class NodeSupervisor {
             connection.close(Duration.ZERO);
         }
         connection.awaitThreads();
+        SharedThreads.forgetRecords();
         Loggers.flush(Loggers.CLOSE_LIMIT);
     }
 }

@@ -2,8 +2,12 @@ package dev.cairn.embedded;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.config.ServerConfig;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
 import java.lang.ref.Cleaner;
 import java.lang.reflect.Field;
+import java.lang.runtime.ObjectMethods;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
@@ -12,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps two threads that would outlive all members from holding on to the application's class loader. Nothing is done
+ * Keeps two threads that would outlive all members, and a cache of the JDK, from holding on to the application's class loader. Nothing is done
  * on the class path, which is never unloaded. Thread-safe.
  */
 final class SharedThreads {
@@ -34,6 +38,25 @@ final class SharedThreads {
                         && config.listenClientUrls().isEmpty())) {
             timerStarted = true;
             startTimerOfFutures();
+        }
+    }
+
+    /**
+     * JDK 17 keeps the class of the last record whose {@code equals}, {@code hashCode} or {@code toString} it has linked,
+     * and so its class loader. Linking those methods for a class of the JDK replaces that reference.
+     */
+    static void forgetRecords() {
+        if (Runtime.version().feature() != 17 || OWN == ClassLoader.getSystemClassLoader()) {
+            return;
+        }
+        MethodHandle component = MethodHandles.identity(String.class);
+        try {
+            for (String method : List.of("equals", "hashCode", "toString")) {
+                ObjectMethods.bootstrap(
+                        MethodHandles.lookup(), method, MethodHandle.class, String.class, "text", component);
+            }
+        } catch (Throwable e) {
+            LOG.debug("the JDK may keep the class loader alive", e);
         }
     }
 

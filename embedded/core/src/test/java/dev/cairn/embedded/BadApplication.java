@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Arguments: a directory, the seed, the number of nodes, the number of rounds.
  */
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 final class BadApplication {
     private static final Duration TTL = Duration.ofSeconds(4);
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Faults of single calls and of connections, as a client of the network sees them, and what a reset leaves. */
 @Timeout(60)
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class CallFaultsTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
     private final TestClient client = new TestClient(etcd.member(0));

@@ -16,9 +16,9 @@ import dev.cairn.client.Lock;
 import dev.cairn.client.Page;
 import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
-import dev.cairn.localclient.Connection;
-import dev.cairn.localclient.Endpoint;
-import dev.cairn.localclient.LocalClient;
+import dev.cairn.clientcore.BlockingClient;
+import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.port.Endpoints;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.time.Duration;
 import java.util.Optional;
@@ -27,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -35,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** What one part of an application does with its threads and futures does not reach the others. */
 @Timeout(60)
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class CallbacksTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
     private final EtcdClient client = etcd.client().withTimeout(Duration.ofSeconds(50));
@@ -138,7 +138,7 @@ class CallbacksTest {
         OutOfMemoryError error = new OutOfMemoryError();
         AtomicBoolean full = new AtomicBoolean();
         CompletableFuture<Throwable> reported = new CompletableFuture<>();
-        Supplier<Optional<Endpoint>> member = () -> {
+        Endpoints member = () -> {
             if (full.getAndSet(false)) {
                 throw error;
             }
@@ -146,7 +146,7 @@ class CallbacksTest {
         };
         Connection connection = new Connection(member, false, 1 << 20, System::nanoTime, reported::complete);
         try {
-            EtcdClient failing = new LocalClient(connection).withSessionTtl(Duration.ofHours(1));
+            EtcdClient failing = new BlockingClient(connection).withSessionTtl(Duration.ofHours(1));
             CompletableFuture<Void> lost = failing.lock("/lock").lost();
             CompletableFuture<Lock> waiting = failing.async().lock("/lock");
             awaitCount(client, "/lock/", 2);
@@ -169,7 +169,7 @@ class CallbacksTest {
     void shouldStopAMemberAfterAnErrorOnItsEventLoop() {
         OutOfMemoryError error = new OutOfMemoryError();
         EtcdMember member = etcd.member(0);
-        member.port().orElseThrow().quorumCheck().accept(() -> {
+        member.port().orElseThrow().checkQuorum(() -> {
             throw error;
         });
         await().forever().until(() -> !member.isRunning());
@@ -198,7 +198,7 @@ class CallbacksTest {
     void shouldRefuseAsynchronousWritesBeyondTheMemoryBudget() throws Exception {
         Connection connection = new Connection(etcd.member(0)::port, false, 1 << 20, System::nanoTime, failure -> {});
         try {
-            AsyncEtcdClient async = new LocalClient(connection).async();
+            AsyncEtcdClient async = new BlockingClient(connection).async();
             etcd.member(0).pause();
             CompletableFuture<Long> first = async.put("k", new byte[300_000]);
             assertThat(async.put("k", "")).isCompletedExceptionally();

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Keys, transactions, watches and logins of the client in the process. */
 @Timeout(60)
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class ClientTest {
     private static final Duration MOMENT = Duration.ofMillis(100);
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.client.EtcdClient;
-import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
@@ -23,9 +22,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Locks that arrive after their caller's own time limit. */
+/** Futures that carry a lock, and callers who give them up by a time limit of their own. */
 @Tag("slow")
 @Timeout(60)
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class LateResultsTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
     private final EtcdClient client = etcd.client();
@@ -55,52 +55,64 @@ class LateResultsTest {
     }
 
     @Test
-    void shouldReleaseOnlyThoseLocksThatNobodyWaitsForOrHasSeen() throws Exception {
+    void shouldKeepTheLocksThatSomebodyWaitsFor() throws Exception {
         Queue<Lock> seen = new ConcurrentLinkedQueue<>();
-        CompletableFuture<String> other = CompletableFuture.completedFuture("");
         queue("/kept/ignored");
         CompletableFuture<Lock> fetched = timeOut(queue("/kept/fetched"));
         CompletableFuture<?> polledStage = timeOut(queue("/kept/stage").thenApply(List::of));
         timeOut(queue("/kept/accepted").copy().thenAccept(seen::add));
         timeOut(queue("/kept/resumed")).thenApply(seen::add);
-        other.thenAcceptBoth(timeOut(queue("/kept/wrapped")), (text, lock) -> seen.add(lock));
-        int kept = holders.size();
+        CompletableFuture.completedFuture("")
+                .thenAcceptBoth(timeOut(queue("/kept/wrapped")), (text, lock) -> seen.add(lock));
         holders.forEach(Lock::close);
-        await().until(fetched::isDone);
-        seen.add(fetched.get(0, TimeUnit.SECONDS));
-        await().until(polledStage::isDone);
 
+        seen.add(fetched.get());
+        await().until(polledStage::isDone);
+        await().until(() -> seen.size() == 4);
+        assertThat(seen).allMatch(Lock::isHeld);
+        awaitCount(client, "/kept/", holders.size());
+    }
+
+    /** The holders never release their locks here, so no waiter can leave by getting one. */
+    @Test
+    void shouldLeaveTheQueueWhenItsCallerGivesUp() throws Exception {
         timeOut(queue("/left/get"));
         CompletableFuture<Lock> observed = queue("/left/observed");
-        CompletableFuture<?> observer = observed.thenApply(seen::add);
+        observed.thenApply(List::of);
         timeOut(observed);
         timeOut(queue("/left/mapped").thenApply(List::of));
+        queue("/left/limited").thenApply(List::of).orTimeout(1, TimeUnit.MILLISECONDS);
         queue("/left/stage").thenAccept(Lock::close).cancel(false);
         queue("/left/guarded")
                 .whenComplete((lock, failure) -> lock.held())
                 .thenAccept(Lock::close)
                 .cancel(false);
         CompletableFuture<Lock> distant = queue("/left/distant").copy().copy();
-        distant.exceptionallyCompose(timeout -> new CompletableFuture<>()).thenAccept(seen::add);
+        distant.exceptionallyCompose(timeout -> new CompletableFuture<>()).thenAccept(Lock::close);
         distant.completeExceptionally(new TimeoutException());
-        holders.forEach(Lock::close);
 
-        awaitEmpty("/left/");
-        assertThat(client.get(Query.prefix("/kept/")).toMap()).hasSize(kept);
-        assertThat(seen).hasSize(4).allMatch(Lock::isHeld);
-        assertThatThrownBy(observer::get).cause().hasFieldOrPropertyWithValue("reason", Reason.UNAVAILABLE);
+        awaitCount(client, "/left/", holders.size());
     }
 
     @Test
-    void shouldEndAResultThatWaitsForItsCallerOnCancellationAndOnClose() throws Exception {
-        CompletableFuture<Lock> cancelled = timeOut(queue("/cancelled"));
-        CompletableFuture<Lock> closed = timeOut(queue("/closed"));
+    void shouldKeepThePlaceOfACallerWhoPolls() throws Exception {
+        CompletableFuture<Lock> polled = timeOut(queue("/polled"));
+        awaitCount(client, "/polled/", 1);
+        timeOut(polled);
+        awaitCount(client, "/polled/", 2);
+        long place = client.get(Query.prefix("/polled/")).revision();
+        timeOut(polled);
+        CompletableFuture<Long> token = polled.thenApply(Lock::fencingToken);
         holders.forEach(Lock::close);
-        await().until(() -> cancelled.isDone() && closed.isDone());
-        cancelled.cancel(false);
-        awaitEmpty("/cancelled/");
+
+        assertThat(token.get()).isEqualTo(place);
+    }
+
+    @Test
+    void shouldTellACallerWhoReturnsAfterTheClose() throws Exception {
+        CompletableFuture<Lock> closed = timeOut(queue("/closed"));
         etcd.close();
-        assertThatThrownBy(closed::get).hasCauseInstanceOf(EtcdException.class);
+        assertThatThrownBy(closed::get).cause().hasFieldOrPropertyWithValue("reason", Reason.CLOSED);
     }
 
     @Test

@@ -17,8 +17,8 @@ import dev.cairn.client.Op;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.Watch;
-import dev.cairn.localclient.Connection;
-import dev.cairn.localclient.LocalClient;
+import dev.cairn.clientcore.BlockingClient;
+import dev.cairn.clientcore.Connection;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proto.v3lockpb.LockRequest;
 import dev.cairn.proto.v3lockpb.LockResponse;
@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Timeout;
 /** Leases, locks and elections of the client in the process. */
 @Tag("slow")
 @Timeout(60)
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class LocksTest {
     private static final Duration SHORTEST_TTL = Duration.ofSeconds(2);
 
@@ -229,7 +230,7 @@ class LocksTest {
         Connection connection = new Connection(Optional::empty, false, 1 << 20, nanos::get, failure -> {});
         try {
             Duration wait = Duration.ofMillis(100);
-            Future<?> trying = new LocalClient(connection).async().tryLock("/lock", wait);
+            Future<?> trying = new BlockingClient(connection).async().tryLock("/lock", wait);
             nanos.addAndGet(wait.toNanos());
             assertThatThrownBy(() -> trying.get(10, TimeUnit.SECONDS))
                     .cause()

@@ -49,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Members of applications, on disk and on loopback ports. */
 @Tag("slow")
 @Timeout(120)
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class NodeTest {
     private static final String MARKED = "a value that is easy to find";
 

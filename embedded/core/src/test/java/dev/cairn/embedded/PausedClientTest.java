@@ -4,20 +4,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException.Reason;
-import dev.cairn.localclient.Connection;
-import dev.cairn.localclient.LocalClient;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.clientcore.BlockingClient;
+import dev.cairn.clientcore.Connection;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A deadline that passes during a pause is due at once, wherever the pause meets the client. No member responds. */
 @Timeout(60)
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class PausedClientTest {
     private static final Duration PAUSE = Duration.ofHours(1);
 
@@ -38,7 +39,7 @@ class PausedClientTest {
         for (int reading = 1; reading <= READINGS; reading++) {
             Connection connection = new Connection(Optional::empty, false, 1 << 20, pauseAt(reading), failure -> {});
             try {
-                Future<?> result = call.apply(new LocalClient(connection));
+                Future<?> result = call.apply(new BlockingClient(connection));
                 assertThatThrownBy(() -> result.get(10, TimeUnit.SECONDS))
                         .as("pause before reading %d", reading)
                         .cause()
@@ -50,7 +51,7 @@ class PausedClientTest {
     }
 
     /** A clock that moves only once, before this reading by the client's own threads. */
-    private static NanoClock pauseAt(int reading) {
+    private static LongSupplier pauseAt(int reading) {
         Thread test = Thread.currentThread();
         AtomicInteger readings = new AtomicInteger();
         return () -> {

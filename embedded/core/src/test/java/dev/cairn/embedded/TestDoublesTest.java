@@ -6,6 +6,7 @@ import dev.cairn.client.AsyncEtcdClient;
 import dev.cairn.client.Candidacy;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.KeptKey;
+import dev.cairn.client.KeyCache;
 import dev.cairn.client.Leadership;
 import dev.cairn.client.Lease;
 import dev.cairn.client.Lock;
@@ -28,6 +29,7 @@ class TestDoublesTest {
                 Arguments.of(AsyncEtcdClient.class, "campaign commit delete get get lease lock put"),
                 Arguments.of(Candidacy.class, "close ended leadership"),
                 Arguments.of(KeptKey.class, "close ended"),
+                Arguments.of(KeyCache.class, "close ended view"),
                 Arguments.of(Leadership.class, "proclaim"),
                 Arguments.of(Lease.class, "close id isAlive lost"),
                 Arguments.of(Lock.class, "close fencingToken isHeld key lost"),

@@ -8,9 +8,10 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.Lock;
-import dev.cairn.localclient.Connection;
-import dev.cairn.localclient.Endpoint;
-import dev.cairn.localclient.LocalClient;
+import dev.cairn.clientcore.BlockingClient;
+import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.port.Endpoint;
+import dev.cairn.localclient.InProcessEndpoint;
 import dev.cairn.transport.inprocess.InProcessPort;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,6 +29,7 @@ import java.util.stream.LongStream;
  * Callers lock, cancel, release, watch and campaign, while leases are renewed or lost and the client is closed. Locks
  * never overlap, a watch skips nothing, everybody hears of the end, and no key is left.
  */
+@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 final class ClientScenario {
     private static final Duration TTL = Duration.ofSeconds(1);
 
@@ -49,7 +51,7 @@ final class ClientScenario {
         ExecutorService loop = schedule.newLoop("io");
         boolean renews = schedule.oneIn(2);
         LockStore store = new LockStore(renews);
-        Endpoint member = new Endpoint(
+        Endpoint member = new InProcessEndpoint(
                 new InProcessPort(store.services(), new InProcessScenario.Untraced(), loop), loop::execute, TTL);
         Connection connection = new Connection(
                 () -> Optional.of(member),
@@ -57,7 +59,7 @@ final class ClientScenario {
                 1 << 20,
                 nanos::get,
                 failure -> Explorer.report("etcd-client", failure));
-        EtcdClient client = new LocalClient(connection).withSessionTtl(TTL);
+        EtcdClient client = new BlockingClient(connection).withSessionTtl(TTL);
 
         boolean lingers = schedule.oneIn(3);
         schedule.start("blocking", () -> {

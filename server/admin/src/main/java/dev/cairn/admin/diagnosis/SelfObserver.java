@@ -222,8 +222,9 @@ public final class SelfObserver {
     }
 
     private void addSettings(Vitals.Builder vitals) {
-        vitals.putAllSettings(
-                SharedSetting.of(config, core.accessControl().tokens().fingerprint()));
+        SharedSetting.of(config, core.accessControl().tokens().fingerprint())
+                .forEach((flag, value) ->
+                        vitals.addSettingsBuilder().setFlag(flag).setValue(value));
         // The others dial the peer URLs of the membership, whatever the flags say.
         Member self = replication.cluster().view().member(replication.memberId());
         if (self != null) {

@@ -4,8 +4,10 @@ import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.Diagnosis.Detail;
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.FlagValue;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.Tally;
+import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.cairnpb.Window;
 import dev.cairn.proto.cairnpb.WrongAddress;
 import java.util.ArrayList;
@@ -30,7 +32,7 @@ final class SettingRules {
         List<Finding.Builder> findings = new ArrayList<>();
         for (SharedSetting setting : SharedSetting.values()) {
             Map<String, List<MemberOverview>> groups =
-                    groups(cluster, member -> Examination.vitals(member).getSettingsOrDefault(setting.flag(), ""));
+                    groups(cluster, member -> valueOf(setting, Examination.vitals(member)));
             if (groups.size() > 1) {
                 findings.add(difference(setting, groups, detail));
             }
@@ -71,8 +73,7 @@ final class SettingRules {
                 .finding(Severity.WARNING, "History is compacted while clients still need it")
                 .addEvidence(refused + " of " + reads + " reads in the last minute asked for a compacted revision");
         cluster.member(cluster.leader())
-                .map(leader -> Examination.vitals(leader)
-                        .getSettingsOrDefault(SharedSetting.AUTO_COMPACTION_RETENTION.flag(), ""))
+                .map(leader -> valueOf(SharedSetting.AUTO_COMPACTION_RETENTION, Examination.vitals(leader)))
                 .filter(retention -> !retention.isEmpty() && detail != Detail.PUBLIC)
                 .ifPresent(retention -> finding.addEvidence(
                         retention.equals("0")
@@ -152,5 +153,14 @@ final class SettingRules {
                         .addEvidence(names(group.getValue()) + ": " + group.getKey())
                         .addEvidence("clients that take their endpoints from the member list miss a member"))
                 .toList();
+    }
+
+    /** Empty if the member has not reported the setting, as an older build does not. */
+    private static String valueOf(SharedSetting setting, Vitals vitals) {
+        return vitals.getSettingsList().stream()
+                .filter(each -> each.getFlag().equals(setting.flag()))
+                .map(FlagValue::getValue)
+                .findFirst()
+                .orElse("");
     }
 }

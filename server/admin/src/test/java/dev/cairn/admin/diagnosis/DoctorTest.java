@@ -589,14 +589,15 @@ class DoctorTest {
     @Test
     void shouldCompareSettingsWithoutShowingThemToStrangers() {
         for (int id = 1; id <= 3; id++) {
-            vitals(id).putSettings("max-txn-ops", "128").putSettings("auth-token", "HS256 beef");
+            set(id, "max-txn-ops", "128");
+            set(id, "auth-token", "HS256 beef");
         }
         assertThat(kinds()).isEmpty();
-        vitals(3).putSettings("max-txn-ops", "4711");
+        set(3, "max-txn-ops", "4711");
         assertThat(only("different-settings", Severity.WARNING))
                 .contains("--max-txn-ops", "member1, member2: 128", "member3: 4711");
 
-        vitals(3).putSettings("auth-token", "HS256 cafe");
+        set(3, "auth-token", "HS256 cafe");
         assertThat(diagnose(Detail.ROOT).toString())
                 .contains("member3: HS256 with key 2")
                 .doesNotContain("cafe", "beef");
@@ -655,7 +656,7 @@ class DoctorTest {
 
     @Test
     void shouldNameTheRetentionWhenClientsAskForCompactedRevisions() {
-        vitals(1).putSettings("auto-compaction-retention", "1s");
+        set(1, "auto-compaction-retention", "1s");
         minute(2).addRejectionsBuilder().setText(EtcdError.COMPACTED.message()).setCount(40);
         assertThat(DiagnosisText.of(diagnose(Detail.USER))).contains("WARNING", "--auto-compaction-retention=1s");
         assertThat(diagnose(Detail.PUBLIC).toString()).doesNotContain("=1s");
@@ -754,5 +755,13 @@ class DoctorTest {
                 .doesNotContain(forRoot)
                 .doesNotContain(forUsers)
                 .contains("low-space", "member-down", "expiring-certificate");
+    }
+
+    private void set(int member, String flag, String value) {
+        vitals(member).getSettingsBuilderList().stream()
+                .filter(each -> each.getFlag().equals(flag))
+                .findFirst()
+                .orElseGet(() -> vitals(member).addSettingsBuilder().setFlag(flag))
+                .setValue(value);
     }
 }

@@ -68,5 +68,7 @@ class RetentionTest {
     void shouldKeepOnlyTheNewestOfTheExpiredOnesOnAFullVolume() {
         assertThat(deleted(3, false, 40, 30, 20)).isEmpty();
         assertThat(deleted(3, true, 40, 30, 20)).containsExactly(40, 30);
+        assertThat(deleted(3, true, 40, 30, 3)).containsExactly(40);
+        assertThat(deleted(3, true, 40, 3)).isEmpty();
     }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.config.ConfigException;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
+import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;

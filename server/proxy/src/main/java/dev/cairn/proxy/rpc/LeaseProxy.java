@@ -1,6 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;

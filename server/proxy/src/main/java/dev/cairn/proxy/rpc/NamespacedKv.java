@@ -2,6 +2,7 @@ package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;

@@ -2,6 +2,7 @@ package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;

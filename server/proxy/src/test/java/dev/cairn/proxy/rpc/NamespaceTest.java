@@ -3,6 +3,7 @@ package dev.cairn.proxy.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.Namespace;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -15,9 +15,6 @@ public final class ErrorTranslation {
     private static final Set<String> KNOWN =
             Arrays.stream(EtcdError.values()).map(EtcdError::message).collect(Collectors.toUnmodifiableSet());
 
-    /** Separates code and message where a status was converted to text. */
-    private static final String TEXT_OF_STATUS = " desc = ";
-
     private ErrorTranslation() {}
 
     /**
@@ -33,8 +30,6 @@ public final class ErrorTranslation {
 
     /** A refused watch gives its reason as text, which may begin with the code. */
     public static Status ofWatch(WatchResponse refused) {
-        String text = refused.getCancelReason();
-        int begin = text.indexOf(TEXT_OF_STATUS);
-        return Status.UNKNOWN.withDescription(begin < 0 ? text : text.substring(begin + TEXT_OF_STATUS.length()));
+        return Status.UNKNOWN.withDescription(EtcdError.descriptionIn(refused.getCancelReason()));
     }
 }

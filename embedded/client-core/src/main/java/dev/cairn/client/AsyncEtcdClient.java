@@ -1,0 +1,125 @@
+package dev.cairn.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * The methods of {@link EtcdClient} that would block, as futures. They fail with {@link EtcdException}. Calls that are
+ * in flight together have no order. Cancelling a future gives the call up, but does not undo a write. Thread-safe.
+ *
+ * <p>A caller who waits for a lock, lease or watch also gives the call up by a timeout of {@code get} or of any stage,
+ * unless a {@code thenAccept} or another future still waits for it. The call is made again if the caller returns to the
+ * future.
+ */
+public interface AsyncEtcdClient {
+    /** See {@link EtcdClient#get(String)}. */
+    CompletableFuture<Optional<KeyValue>> get(String key);
+
+    /** See {@link EtcdClient#get(Query)}. */
+    CompletableFuture<Page> get(Query query);
+
+    /** See {@link EtcdClient#scan}. Reads all keys at once, up to a quarter of the memory budget. */
+    default CompletableFuture<List<KeyValue>> scan(Query query) {
+        throw new UnsupportedOperationException("scan");
+    }
+
+    /** See {@link EtcdClient#put(String, String)}. */
+    default CompletableFuture<Long> put(String key, String value) {
+        return put(Op.put(key, value));
+    }
+
+    /** See {@link EtcdClient#put(String, byte[])}. */
+    default CompletableFuture<Long> put(String key, byte[] value) {
+        return put(Op.put(key, value));
+    }
+
+    /** See {@link EtcdClient#put(String, String, Lease)}. */
+    default CompletableFuture<Long> put(String key, String value, Lease lease) {
+        return put(Op.put(key, value).with(lease));
+    }
+
+    /** See {@link EtcdClient#put(String, String, Duration)}. */
+    default CompletableFuture<Long> put(String key, String value, Duration ttl) {
+        return put(Op.put(key, value).expireAfter(ttl));
+    }
+
+    /** See {@link EtcdClient#put(Op.Put)}. */
+    CompletableFuture<Long> put(Op.Put put);
+
+    /** See {@link EtcdClient#delete(String)}. */
+    default CompletableFuture<Boolean> delete(String key) {
+        throw new UnsupportedOperationException("delete");
+    }
+
+    /** See {@link EtcdClient#delete(KeyRange)}. */
+    CompletableFuture<Long> delete(KeyRange keys);
+
+    /** See {@link EtcdClient#commit}. */
+    CompletableFuture<TxnResult> commit(Txn txn);
+
+    /** See {@link EtcdClient#compact}. */
+    default CompletableFuture<Void> compact(long revision) {
+        throw new UnsupportedOperationException("compact");
+    }
+
+    /** See {@link EtcdClient#watch(KeyRange, WatchOption...)}. */
+    default CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options) {
+        throw new UnsupportedOperationException("watch");
+    }
+
+    /** See {@link EtcdClient#cache}. */
+    default CompletableFuture<KeyCache> cache(String prefix) {
+        throw new UnsupportedOperationException("cache");
+    }
+
+    /** See {@link EtcdClient#lease}. */
+    CompletableFuture<Lease> lease();
+
+    /**
+     * Takes the lock, starts the work, and releases the lock when the work's stage completes. The result never carries
+     * the lock, so nothing that its caller does can leak it. Cancelling the result, or its timeout, leaves the queue;
+     * work that has begun keeps the lock until it ends.
+     *
+     * <p>The result fails with a {@link java.util.concurrent.TimeoutException} if others have had the lock for the
+     * whole wait, and as {@code LEASE_LOST} as soon as the lock is lost.
+     */
+    default <T> CompletableFuture<T> withLock(
+            String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) {
+        throw new UnsupportedOperationException("withLock");
+    }
+
+    /**
+     * See {@link EtcdClient#lock}. Cancelling this future, or its timeout, leaves the queue.
+     *
+     * @deprecated A future that carries a lock leaks it whenever a stage is skipped. Use {@link #withLock}.
+     */
+    @Deprecated
+    CompletableFuture<Lock> lock(String name);
+
+    /**
+     * See {@link EtcdClient#tryLock}.
+     *
+     * @deprecated A future that carries a lock leaks it whenever a stage is skipped. Use {@link #withLock}.
+     */
+    @Deprecated
+    default CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) {
+        throw new UnsupportedOperationException("tryLock");
+    }
+
+    /**
+     * See {@link EtcdClient#campaign}. Cancelling this future, or its timeout, ends the candidacy.
+     *
+     * @deprecated A future that carries a lock leaks it whenever a stage is skipped. Use {@link EtcdClient#elect}.
+     */
+    @Deprecated
+    CompletableFuture<Leadership> campaign(String election, String value);
+
+    /** See {@link EtcdClient#leader}. */
+    default CompletableFuture<Optional<String>> leader(String election) {
+        throw new UnsupportedOperationException("leader");
+    }
+}

@@ -1,0 +1,207 @@
+package dev.cairn.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Keys, watches, leases, locks and elections of an etcd cluster. {@link #connect} reaches one over the network, and a
+ * member in this JVM has a client of its own. Permissions, quotas and the audit apply to both. Thread-safe.
+ *
+ * <p>Methods throw {@link EtcdException}. Within the {@linkplain #withTimeout timeout}, they repeat what is safe to
+ * repeat: reads, and writes that were refused, for example during an election. An interrupt ends a call as the timeout
+ * does, and stays pending. A thread that is interrupted already sends nothing.
+ *
+ * <p>Listeners and the stages of futures run on a pool of the client, never on the member's threads. They may block
+ * and may use the client. Each future belongs to its caller, who may cancel it or give it a timeout.
+ */
+public interface EtcdClient extends AutoCloseable {
+    /**
+     * Returns a client of a remote cluster of etcd 3.5 or later, or of Cairn. It connects in the background, so the
+     * cluster need not run yet.
+     *
+     * @param endpoints see {@link EtcdClientBuilder#endpoints(String...)}
+     */
+    static EtcdClient connect(String... endpoints) {
+        return builder().endpoints(endpoints).connect();
+    }
+
+    /** Begins a client of a remote cluster with TLS, a user or other settings. */
+    static EtcdClientBuilder builder() {
+        return new EtcdClientBuilder();
+    }
+
+    /** Reads the latest value. */
+    default Optional<KeyValue> get(String key) {
+        return get(Query.key(key)).first();
+    }
+
+    /** Reads one page. */
+    Page get(Query query);
+
+    /** Reads all pages at the revision of the first, each when the stream reaches it. */
+    Stream<KeyValue> scan(Query query);
+
+    /** Returns the revision of the write. */
+    default long put(String key, String value) {
+        return put(Op.put(key, value));
+    }
+
+    /** Returns the revision of the write. */
+    default long put(String key, byte[] value) {
+        return put(Op.put(key, value));
+    }
+
+    /** Writes a key that is deleted when the lease ends. Returns the revision of the write. */
+    default long put(String key, String value, Lease lease) {
+        return put(Op.put(key, value).with(lease));
+    }
+
+    /** Writes a key that {@linkplain Op.Put#expireAfter expires}. Returns the revision of the write. */
+    default long put(String key, String value, Duration ttl) {
+        return put(Op.put(key, value).expireAfter(ttl));
+    }
+
+    /** Returns the revision of the write. */
+    long put(Op.Put put);
+
+    /** Returns whether the key existed. */
+    default boolean delete(String key) {
+        return delete(KeyRange.key(key)) > 0;
+    }
+
+    /** Returns the number of deleted keys. */
+    long delete(KeyRange keys);
+
+    /** Runs a transaction. */
+    TxnResult commit(Txn txn);
+
+    /** Discards the history before this revision. */
+    void compact(long revision);
+
+    /**
+     * Reports all changes after this call. Each item has the events of one revision. A node in this JVM that has not met a
+     * quorum yet waits for it without a time limit.
+     */
+    Watch<List<Event>> watch(KeyRange keys, WatchOption... options);
+
+    /** Reports all changes after a revision, such as {@link Page#revision}. Does not block. */
+    Watch<List<Event>> watch(KeyRange keys, long afterRevision, WatchOption... options);
+
+    /**
+     * Reports the result of the query now, and again after its keys have changed. Changes that come faster than they
+     * are taken are reported together, and a compaction does no harm. The keys are followed in memory, as by {@link #cache}.
+     * An item has all of them, unless the query has another limit than the default; if they exceed a quarter of the
+     * memory budget, the watch ends as {@code TOO_LARGE}. Does not block.
+     */
+    Watch<Page> observe(Query query);
+
+    /**
+     * Reads the keys that begin with this text, and keeps a copy of them up to date. They may take a quarter of the memory
+     * budget. Like {@link #watch}, this waits for a node's first quorum.
+     */
+    default KeyCache cache(String prefix) {
+        throw new UnsupportedOperationException("cache");
+    }
+
+    /** Grants a lease with the {@linkplain #withSessionTtl session's TTL}, and renews it until it is closed. */
+    Lease lease();
+
+    /**
+     * Writes a key that lasts as long as this client, such as the registration of a service. The key has a lease with
+     * the {@linkplain #withSessionTtl session's TTL}. It is written again when the lease was lost, as after an outage,
+     * and when somebody deletes it. Returns after the first write.
+     */
+    default KeptKey keep(String key, String value) {
+        throw new UnsupportedOperationException("keep");
+    }
+
+    /**
+     * Waits for the lock without a time limit, also through outages. Callers get it in the order of their arrival,
+     * together with those of {@code etcdctl lock}; beyond 128 waiters of one node, other nodes may overtake. It is not reentrant. As in etcd, all keys under {@code name/} belong
+     * to the lock, so one name must not be a folder of another.
+     */
+    Lock lock(String name) throws InterruptedException;
+
+    /**
+     * Like {@link #lock}, but gives up after this time: with an empty result behind another caller, and as
+     * {@code UNAVAILABLE} if the cluster has not answered. Even a free lock takes three requests, so a very short wait
+     * is extended to 100 ms for each that is sent. Zero tries once, within the client's timeout.
+     */
+    Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
+
+    /**
+     * Takes the lock like {@link #tryLock}, runs the work on this thread, and releases the lock however the work ends.
+     * If the lock is lost meanwhile, the work is interrupted.
+     *
+     * @throws TimeoutException if others have had the lock for the whole wait; the work has not run
+     * @throws EtcdException {@code LEASE_LOST} if the lock was lost before the work ended. Another holder may have run
+     *     beside the work
+     */
+    default <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work)
+            throws E, InterruptedException, TimeoutException {
+        throw new UnsupportedOperationException("withLock");
+    }
+
+    /** Waits like {@link #lock} until this candidate leads. Others see the value, as with {@code etcdctl elect}. */
+    Leadership campaign(String election, String value) throws InterruptedException;
+
+    /**
+     * Campaigns until the candidacy is closed, and again after each loss. Does not block.
+     *
+     * <p>The callbacks alternate and never overlap. {@code onElected} may return at once, which keeps the lead, or do
+     * the leader's work: it is interrupted when the lead is lost, or another thread closes the
+     * leadership or the candidacy. If it throws or closes the
+     * leadership, the candidate resigns and queues again. {@code onDeposed} follows each term, however that ends.
+     */
+    default Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed) {
+        throw new UnsupportedOperationException("elect");
+    }
+
+    /** The value of the election's leader. */
+    Optional<String> leader(String election);
+
+    /** Reports the value of the election's leader now, and whenever it differs. Does not block. */
+    Watch<Optional<String>> observeLeader(String election);
+
+    /**
+     * Tells the listener whether the member is in contact with a quorum: as soon as that is known, and at each change.
+     * Contact is lost after two election timeouts without a confirmation (three seconds for a remote client), and when the member ends. Without it, watches
+     * are silent, and what they and serializable reads have reported may be outdated. A slow listener skips to the
+     * latest state, but misses no loss. Does not block.
+     */
+    default void addQuorumListener(Consumer<Boolean> listener) {
+        throw new UnsupportedOperationException("addQuorumListener");
+    }
+
+    /** Removes a listener. A call that has begun may still run. */
+    default void removeQuorumListener(Consumer<Boolean> listener) {
+        throw new UnsupportedOperationException("removeQuorumListener");
+    }
+
+    /** The same client with methods that do not block. */
+    AsyncEtcdClient async();
+
+    /** Returns a client that logs in as this user whenever that is needed. Keep it: each login checks the password. */
+    EtcdClient as(String user, String password);
+
+    /** Returns a client whose calls give up after this time. The default is 10 seconds. */
+    EtcdClient withTimeout(Duration timeout);
+
+    /**
+     * Returns a client whose leases, locks and elections outlast their holder's process by this time, in whole seconds.
+     * They are lost in an outage of the cluster that takes nearly as long. The default is 10 seconds.
+     */
+    EtcdClient withSessionTtl(Duration ttl);
+
+    /**
+     * Closes the connection to a remote cluster, which this client shares with those from {@link #as} and the {@code with}
+     * methods. Watches end, and locks and leases are given up; without a quorum that is tried for three seconds. A client
+     * of a member in this JVM ends with that member, and this method does nothing. Idempotent.
+     */
+    @Override
+    default void close() {}
+}

@@ -1,0 +1,197 @@
+package dev.cairn.client;
+
+import dev.cairn.clientcore.BlockingClient;
+import dev.cairn.remote.MemberUrl;
+import dev.cairn.remote.PemFiles;
+import dev.cairn.remote.RemoteCluster;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The settings of a client of a remote cluster. A later call replaces what an earlier one has set. Not thread-safe.
+ *
+ * <pre>{@code
+ * EtcdClient client = EtcdClient.builder()
+ *         .endpoints("https://etcd-0:2379", "https://etcd-1:2379", "https://etcd-2:2379")
+ *         .trustedCertificates(Path.of("ca.crt"))
+ *         .user("shop", password)
+ *         .connect();
+ * }</pre>
+ */
+public final class EtcdClientBuilder {
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdClientBuilder.class);
+
+    private List<String> endpoints = List.of();
+    private @Nullable Path authorities;
+    private PemFiles.@Nullable Identity identity;
+    private @Nullable Supplier<SSLContext> context;
+    private boolean secureByDefault;
+    private UnaryOperator<BlockingClient> login = UnaryOperator.identity();
+    private @Nullable Duration timeout;
+    private @Nullable Duration sessionTtl;
+    private String keyPrefix = "";
+    private boolean followsMembers;
+
+    EtcdClientBuilder() {}
+
+    /**
+     * Sets the members to use: {@code http://HOST:PORT}, {@code https://HOST:PORT} or {@code HOST:PORT}, also separated by
+     * commas. The last form uses TLS if any TLS setting is given. The default port is 2379. Give all members, or a name
+     * that resolves to all of them.
+     */
+    public EtcdClientBuilder endpoints(String... members) {
+        endpoints = Stream.of(members)
+                .flatMap(list -> Stream.of(list.split(",", -1)))
+                .filter(member -> !member.isBlank())
+                .toList();
+        return this;
+    }
+
+    /** See {@link #endpoints(String...)}. */
+    public EtcdClientBuilder endpoints(Collection<URI> members) {
+        return endpoints(members.stream().map(URI::toString).toArray(String[]::new));
+    }
+
+    /**
+     * Sets the PEM file with the authorities of the members' certificates. The default is those that the JVM trusts. The
+     * file is read again for each new connection.
+     */
+    public EtcdClientBuilder trustedCertificates(Path file) {
+        authorities = Objects.requireNonNull(file, "file");
+        return this;
+    }
+
+    /**
+     * Sets the PEM files with the client's certificate, followed by any intermediate ones, and with its unencrypted key.
+     * They are read again for each new connection.
+     */
+    public EtcdClientBuilder certificate(Path certificateFile, Path keyFile) {
+        identity = new PemFiles.Identity(
+                Objects.requireNonNull(certificateFile, "certificateFile"), Objects.requireNonNull(keyFile, "keyFile"));
+        return this;
+    }
+
+    /** Sets the TLS context, in place of PEM files. The members' names are checked in addition. */
+    public EtcdClientBuilder sslContext(SSLContext fixed) {
+        Objects.requireNonNull(fixed, "fixed");
+        return sslContext(() -> fixed);
+    }
+
+    /** Like {@link #sslContext(SSLContext)}, but asks for the context before each new connection. That may block. */
+    public EtcdClientBuilder sslContext(Supplier<SSLContext> current) {
+        context = Objects.requireNonNull(current, "current");
+        return this;
+    }
+
+    /** Logs in as this user whenever the cluster demands it. */
+    public EtcdClientBuilder user(String name, String password) {
+        Objects.requireNonNull(name, "name");
+        Objects.requireNonNull(password, "password");
+        login = client -> client.as(name, password);
+        return this;
+    }
+
+    /** Puts this text before every key, including those of locks, and takes it from the keys that are read. */
+    public EtcdClientBuilder keyPrefix(String prefix) {
+        keyPrefix = Objects.requireNonNull(prefix, "prefix");
+        return this;
+    }
+
+    /** See {@link EtcdClient#withTimeout}. */
+    public EtcdClientBuilder timeout(Duration limit) {
+        timeout = BlockingClient.positive(limit);
+        return this;
+    }
+
+    /** See {@link EtcdClient#withSessionTtl}. */
+    public EtcdClientBuilder sessionTtl(Duration ttl) {
+        sessionTtl = BlockingClient.positive(ttl);
+        return this;
+    }
+
+    /**
+     * Also uses the client URLs that the voting members advertise, as members come and go. This is off by default, because
+     * such a URL may lead somewhere else from where the client runs.
+     */
+    public EtcdClientBuilder followMembers(boolean follows) {
+        followsMembers = follows;
+        return this;
+    }
+
+    /** Applies {@linkplain #environment(Map) etcdctl's variables} from the environment of this process. */
+    public EtcdClientBuilder environment() {
+        return environment(System.getenv());
+    }
+
+    /**
+     * Applies those of etcdctl's variables that are set: {@code ETCDCTL_ENDPOINTS}, {@code ETCDCTL_CACERT}, {@code
+     * ETCDCTL_CERT}, {@code ETCDCTL_KEY}, {@code ETCDCTL_USER}, {@code ETCDCTL_PASSWORD}, {@code ETCDCTL_COMMAND_TIMEOUT}
+     * and {@code ETCDCTL_INSECURE_TRANSPORT}. If no endpoint is set at all, it is 127.0.0.1:2379.
+     *
+     * @throws IllegalArgumentException if a value is invalid, or a variable asks for what this client cannot do
+     */
+    public EtcdClientBuilder environment(Map<String, String> variables) {
+        EtcdctlVariables etcdctl = new EtcdctlVariables(variables);
+        if (endpoints.isEmpty()) {
+            endpoints("127.0.0.1:2379");
+        }
+        etcdctl.applyTo(this);
+        secureByDefault |= etcdctl.demandsTls();
+        return this;
+    }
+
+    /**
+     * Returns the client, which connects in the background. Close it when the application ends.
+     *
+     * @throws IllegalArgumentException if an endpoint is invalid, or a TLS file cannot be used
+     */
+    public EtcdClient connect() {
+        if (endpoints.isEmpty()) {
+            throw new IllegalArgumentException("no endpoint is set; call endpoints() or environment()");
+        }
+        boolean hasFiles = authorities != null || identity != null;
+        if (hasFiles && context != null) {
+            throw new IllegalArgumentException("set either PEM files or an SSLContext, not both");
+        }
+        boolean hasTls = hasFiles || context != null;
+        List<MemberUrl> urls = endpoints.stream()
+                .map(text -> MemberUrl.parse(text, hasTls || secureByDefault))
+                .distinct()
+                .toList();
+        if (hasTls) {
+            urls.stream()
+                    .filter(url -> !url.secure())
+                    .forEach(url -> LOG.warn("{} does not use the TLS settings; for TLS, begin it with https://", url));
+        }
+        Supplier<SSLContext> tls =
+                context != null ? context : hasFiles ? new PemFiles(authorities, identity) : EtcdClientBuilder::ofJvm;
+        return RemoteCluster.connect(new RemoteCluster.Settings(urls, tls, keyPrefix, followsMembers), this::setUp);
+    }
+
+    private BlockingClient setUp(BlockingClient plain) {
+        BlockingClient client = login.apply(plain);
+        client = timeout == null ? client : client.withTimeout(timeout);
+        return sessionTtl == null ? client : client.withSessionTtl(sessionTtl);
+    }
+
+    private static SSLContext ofJvm() {
+        try {
+            return SSLContext.getDefault();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("the JVM's TLS settings are invalid: " + e.getCause(), e);
+        }
+    }
+}

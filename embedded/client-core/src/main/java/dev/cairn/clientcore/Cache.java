@@ -1,0 +1,100 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.KeyCache;
+import dev.cairn.client.KeyRange;
+import dev.cairn.client.Query;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Shows a {@link Mirror} to the application. The methods of {@link KeyCache} are for any thread. */
+final class Cache extends BackgroundActivity implements KeyCache {
+    private final KeyRange keys;
+    private final Mirror mirror;
+    private final Operation<KeyCache> firstLoad = new FirstLoad();
+    private volatile @Nullable View view;
+    private volatile @Nullable EtcdException end;
+
+    Cache(Caller caller, KeyRange keys) {
+        super(caller.connection());
+        this.keys = keys;
+        this.mirror = new Mirror(caller, Query.of(keys), this::changed, this::failed);
+    }
+
+    /** Its failure is the caller's. The cache starts when it has succeeded. */
+    Operation<KeyCache> firstLoad() {
+        return firstLoad;
+    }
+
+    private void changed(View latest) {
+        boolean first = view == null;
+        view = latest;
+        if (first) {
+            connection.start(this);
+            firstLoad.succeed(this);
+        }
+    }
+
+    private void failed(EtcdException failure) {
+        if (view == null) {
+            firstLoad.fail(failure);
+        } else {
+            end = failure;
+            abortWith("the cache of " + keys + " has ended", failure);
+        }
+    }
+
+    @Override
+    public void start() {
+        // The mirror runs since the first load.
+    }
+
+    @Override
+    public void abort() {
+        markClosed();
+        mirror.close();
+        announceEnd();
+        connection.forget(this);
+    }
+
+    private void markClosed() {
+        if (end == null) {
+            end = new EtcdException(Reason.CLOSED, "the cache is closed");
+        }
+    }
+
+    @Override
+    public View view() {
+        EtcdException cause = end;
+        if (cause != null) {
+            throw new EtcdException(cause.reason(), String.valueOf(cause.getMessage()));
+        }
+        return Objects.requireNonNull(view);
+    }
+
+    @Override
+    public void close() {
+        markClosed();
+        connection.thread.execute(this::abort);
+    }
+
+    private final class FirstLoad extends Operation<KeyCache> {
+        @Override
+        void begin() {
+            mirror.start();
+        }
+
+        @Override
+        EtcdException unfinished(Reason reason, String why) {
+            return mirror.unfinished(reason, why);
+        }
+
+        @Override
+        void cleanUp() {
+            if (view == null) {
+                mirror.close();
+            }
+        }
+    }
+}

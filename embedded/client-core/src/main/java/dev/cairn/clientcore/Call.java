@@ -1,0 +1,111 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** A request with one response. It is repeated for as long as that is safe and may help. */
+final class Call<Q, R, T> extends Operation<T> implements Exchange.Handler<Q, R, T> {
+    private static final long PATIENCE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+
+    enum Kind {
+        /** Needs no leader. */
+        LOCAL_READ,
+        /** Does no harm if it runs twice. */
+        REPEATABLE,
+        /** Is repeated only after a refusal. */
+        WRITE
+    }
+
+    private final Connection connection;
+    private final Q request;
+    private final Kind kind;
+    private final Function<R, T> conversion;
+    private final Exchange<Q, R, T> exchange;
+
+    /** Ends an attempt at a member that is frozen, for calls that outlast the caller's timeout. */
+    private final ClientThread.Timer patience;
+
+    private final long patienceNanos;
+    private long sentNanos;
+
+    Call(Caller caller, MethodDescriptor<Q, R> method, Q request, Kind kind, Function<R, T> conversion) {
+        this.connection = caller.connection();
+        this.request = request;
+        this.kind = kind;
+        this.conversion = conversion;
+        this.exchange = new Exchange<>(caller, method, kind != Kind.LOCAL_READ, this);
+        this.patience = connection.thread.newTimer(() -> exchange.retry(Exchange.NO_RESPONSE));
+        this.patienceNanos = Math.max(PATIENCE_NANOS_MIN, Caller.nanosOf(caller.timeout()));
+    }
+
+    /** What has kept the call from its response so far. */
+    String obstacle() {
+        return exchange.obstacle();
+    }
+
+    /** When the attempt began that got the response. */
+    long sentNanos() {
+        return sentNanos;
+    }
+
+    @Override
+    void begin() {
+        exchange.open();
+    }
+
+    @Override
+    public Q request() {
+        sentNanos = connection.thread.now();
+        if (kind != Kind.WRITE) {
+            patience.set(patienceNanos);
+        }
+        return request;
+    }
+
+    @Override
+    public boolean isRepeatable() {
+        return kind != Kind.WRITE;
+    }
+
+    @Override
+    public T convert(R response) {
+        return conversion.apply(response);
+    }
+
+    @Override
+    public void onResponse(T response) {
+        succeed(response);
+    }
+
+    @Override
+    public void onEnd(Status status) {
+        Reason reason = kind == Kind.WRITE ? Errors.reasonOfWrite(status) : Errors.reasonOfRead(status);
+        if (reason == Reason.UNAVAILABLE) {
+            exchange.retry(Errors.textOf(status));
+        } else {
+            fail(new EtcdException(reason, exchange.describe(Errors.textOf(status))));
+        }
+    }
+
+    @Override
+    public void onLoginFailure(EtcdException failure) {
+        fail(failure);
+    }
+
+    @Override
+    EtcdException unfinished(Reason reason, String why) {
+        return new EtcdException(
+                kind == Kind.WRITE && exchange.isSent() ? Reason.OUTCOME_UNKNOWN : reason,
+                reason == Reason.CLOSED ? why : why + ": " + exchange.obstacle());
+    }
+
+    @Override
+    void cleanUp() {
+        patience.cancel();
+        exchange.close();
+    }
+}

@@ -1,0 +1,145 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.threads.ThreadOwner;
+import java.util.TreeMap;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The threads {@code etcd-callback}, which run the application's code. The pool grows while they block: at once up to
+ * {@value #EAGER_WORKERS}, and then slowly, so that a burst of slow callbacks queues but never deadlocks. A callback
+ * whose time limit has come goes first, and makes the pool grow quickly. Confined to the client thread, except for
+ * {@link #runNow}.
+ */
+final class CallbackPool {
+    private static final int EAGER_WORKERS = 256;
+    private static final long GROWTH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** Quick growth ends here, because a JVM without threads could not even report a loss. */
+    private static final int QUICK_WORKERS = 2048;
+
+    /** Leaves the client thread time for renewals. */
+    private static final long QUICK_GROWTH_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+
+    /** The limit of callbacks that have none, or a longer one. */
+    private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long IDLE_SECONDS = 10;
+
+    private record Due(long nanos, long sequence) implements Comparable<Due> {
+        @Override
+        public int compareTo(Due other) {
+            return nanos != other.nanos ? Long.compare(nanos, other.nanos) : Long.compare(sequence, other.sequence);
+        }
+    }
+
+    private final ClientThread clientThread;
+    private final ThreadPoolExecutor threads;
+    private final ClientThread.Timer growth;
+
+    /** At most one for each asynchronous call, each watch and each new metric. Guarded by itself. */
+    private final TreeMap<Due, Runnable> waiting = new TreeMap<>();
+
+    private final AtomicInteger workers = new AtomicInteger();
+    private long enqueued;
+    private boolean closed;
+
+    CallbackPool(ThreadOwner owner, ClientThread clientThread) {
+        this.clientThread = clientThread;
+        ClassLoader application = Thread.currentThread().getContextClassLoader();
+        threads = new ThreadPoolExecutor(
+                0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
+                    Thread thread = owner.newThread("etcd-callback", task);
+                    thread.setContextClassLoader(application);
+                    return thread;
+                });
+        growth = clientThread.newTimer(this::grow);
+    }
+
+    /** Takes an idle thread or a new one, whatever the others do. For the news of a loss or a failure. */
+    void runNow(Runnable callback) {
+        threads.execute(callback);
+    }
+
+    void enqueue(Runnable callback) {
+        enqueue(Long.MAX_VALUE, callback);
+    }
+
+    /** @param dueNanos by the client's time */
+    void enqueue(long dueNanos, Runnable callback) {
+        long now = clientThread.now();
+        Due due = new Due(Math.max(now, Math.min(dueNanos, now + DELAY_NANOS_MAX)), enqueued++);
+        synchronized (waiting) {
+            waiting.put(due, callback);
+        }
+        if (closed || workers.get() < EAGER_WORKERS) {
+            addWorker();
+        } else if (!growth.isSet()) {
+            growth.set(GROWTH_NANOS);
+        }
+    }
+
+    private void grow() {
+        if (backlog() > 0) {
+            // Also set in advance, in case no thread can be started.
+            growth.set(GROWTH_NANOS);
+            addWorker();
+            if (workers.get() < QUICK_WORKERS && lastOverdue() != null) {
+                growth.set(QUICK_GROWTH_NANOS);
+            }
+        }
+    }
+
+    private int backlog() {
+        synchronized (waiting) {
+            return waiting.size();
+        }
+    }
+
+    private @Nullable Due lastOverdue() {
+        synchronized (waiting) {
+            return waiting.floorKey(new Due(clientThread.now(), Long.MAX_VALUE));
+        }
+    }
+
+    /** Of the overdue callbacks the last one goes first, because it can still be on time. */
+    private @Nullable Runnable poll() {
+        synchronized (waiting) {
+            if (waiting.isEmpty()) {
+                return null;
+            }
+            // Below that number each callback has a worker, which must find it even without memory.
+            Due overdue = workers.get() < EAGER_WORKERS ? null : lastOverdue();
+            return waiting.remove(overdue != null ? overdue : waiting.firstKey());
+        }
+    }
+
+    private void addWorker() {
+        runNow(this::work);
+        workers.incrementAndGet();
+    }
+
+    private void work() {
+        try {
+            for (Runnable callback = poll(); callback != null; callback = poll()) {
+                // An interrupt was meant for the callback before.
+                Thread.interrupted();
+                callback.run();
+            }
+        } finally {
+            workers.decrementAndGet();
+        }
+    }
+
+    /** Callbacks still run, but no thread stays idle. */
+    void close() {
+        closed = true;
+        for (int left = backlog(); left > 0 && backlog() > 0; left--) {
+            addWorker();
+        }
+        threads.setKeepAliveTime(0, TimeUnit.NANOSECONDS);
+    }
+}

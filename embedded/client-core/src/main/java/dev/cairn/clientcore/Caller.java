@@ -1,0 +1,148 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.Event;
+import dev.cairn.client.KeyCache;
+import dev.cairn.client.KeyRange;
+import dev.cairn.client.Lease;
+import dev.cairn.client.Lock;
+import dev.cairn.client.Op;
+import dev.cairn.client.Page;
+import dev.cairn.client.Query;
+import dev.cairn.client.Txn;
+import dev.cairn.client.TxnResult;
+import dev.cairn.client.Watch;
+import dev.cairn.client.WatchOption;
+import dev.cairn.proto.etcdserverpb.ClusterGrpc;
+import dev.cairn.proto.etcdserverpb.CompactionRequest;
+import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.MemberListRequest;
+import dev.cairn.proto.etcdserverpb.MemberListResponse;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The settings of a client, and the operations that its blocking and asynchronous methods share. Immutable. */
+record Caller(Connection connection, Login login, Duration timeout, long sessionTtlSeconds) {
+
+    /** Keeps sums of nanoseconds far from overflow. */
+    static final Duration FOREVER = Duration.ofDays(36_500);
+
+    Caller withTimeout(Duration limit) {
+        return new Caller(connection, login, limit, sessionTtlSeconds);
+    }
+
+    Caller withLogin(Login other) {
+        return new Caller(connection, other, timeout, sessionTtlSeconds);
+    }
+
+    static long nanosOf(Duration duration) {
+        return duration.isNegative() ? 0 : (duration.compareTo(FOREVER) < 0 ? duration : FOREVER).toNanos();
+    }
+
+    /** Leases count whole seconds. */
+    static long secondsOf(Duration ttl) {
+        return ttl.toSeconds() + (ttl.toNanosPart() > 0 && ttl.toSeconds() < Long.MAX_VALUE ? 1 : 0);
+    }
+
+    <T> Request<T> request(Operation<T> operation) {
+        return new Request<>(connection, operation, timeout);
+    }
+
+    <Q, R> Call<Q, R, R> repeatable(MethodDescriptor<Q, R> method, Q request) {
+        return new Call<>(this, method, request, Call.Kind.REPEATABLE, Function.identity());
+    }
+
+    <Q, R> Operation<R> write(MethodDescriptor<Q, R> method, Q request) {
+        return new Call<>(this, method, request, Call.Kind.WRITE, Function.identity());
+    }
+
+    Operation<Page> range(Query query) {
+        RangeRequest request = Messages.range(query);
+        Call.Kind kind = request.getSerializable() ? Call.Kind.LOCAL_READ : Call.Kind.REPEATABLE;
+        return new Call<>(this, KVGrpc.getRangeMethod(), request, kind, response -> Messages.page(query, response));
+    }
+
+    /** A linearizable read that needs no permission for any key. */
+    Operation<MemberListResponse> catchUp() {
+        return repeatable(
+                ClusterGrpc.getMemberListMethod(),
+                MemberListRequest.newBuilder().setLinearizable(true).build());
+    }
+
+    /** A grant may be repeated, because a lease that nobody knows just expires. */
+    Call<?, ?, LeaseGrantResponse> grant(long ttlSeconds) {
+        return repeatable(
+                LeaseGrpc.getLeaseGrantMethod(),
+                LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build());
+    }
+
+    Request<Long> put(Op.Put put) {
+        Operation<Long> putting = put.ttl().isPresent()
+                ? new Commit(this, Txn.of(put)).map(TxnResult::revision)
+                : write(KVGrpc.getPutMethod(), Messages.put(put))
+                        .map(response -> response.getHeader().getRevision());
+        return request(putting).writing(List.of(put));
+    }
+
+    Operation<Long> delete(KeyRange keys) {
+        return write(KVGrpc.getDeleteRangeMethod(), Messages.delete(keys)).map(DeleteRangeResponse::getDeleted);
+    }
+
+    Request<TxnResult> commit(Txn txn) {
+        return request(new Commit(this, txn)).writing(txn.success()).writing(txn.failure());
+    }
+
+    Request<Void> compact(long revision) {
+        return request(write(
+                        KVGrpc.getCompactMethod(),
+                        CompactionRequest.newBuilder().setRevision(revision).build())
+                .map(response -> null));
+    }
+
+    Request<Watch<List<Event>>> watch(KeyRange keys, List<WatchOption> options) {
+
+        Operation<Watch<List<Event>>> opening =
+                range(EventStream.firstKeyOf(keys)).map(page -> watch(keys, page.revision(), options));
+        return new Request<>(connection, opening, connection.isStarting() ? FOREVER : timeout).orDispose(Watch::close);
+    }
+
+    Watch<List<Event>> watch(KeyRange keys, long afterRevision, List<WatchOption> options) {
+        return SourceWatch.open(
+                connection, new EventStream(this, keys, afterRevision, options.contains(WatchOption.PREVIOUS_VALUES)));
+    }
+
+    Request<KeyCache> cache(String prefix) {
+        Cache cache = new Cache(this, KeyRange.prefix(prefix));
+        return new Request<>(connection, cache.firstLoad(), connection.isStarting() ? FOREVER : timeout)
+                .orDispose(loaded -> cache.abort());
+    }
+
+    Request<Lease> lease() {
+        Operation<Lease> granting = RenewedLease.grant(this).map(lease -> lease);
+        return request(granting).orDispose(lease -> ((RenewedLease) lease).abort());
+    }
+
+    /** @param type what the caller sees of the lock */
+    <T extends Lock> Request<T> acquire(String name, String value, Class<T> type) {
+        Contender contender = new Contender(this, name, value, FOREVER);
+        Operation<T> winning = contender.map(won -> type.cast(won.orElseThrow()));
+        return new Request<>(connection, winning, FOREVER).orDispose(lock -> contender.leave());
+    }
+
+    Request<Optional<Lock>> tryLock(String name, Duration wait) {
+        Contender contender = new Contender(this, name, "", wait);
+        Operation<Optional<Lock>> trying = contender.map(won -> won.map(Lock.class::cast));
+        return new Request<>(connection, trying, FOREVER).dueAfter(wait).orDispose(lock -> contender.leave());
+    }
+
+    Request<Optional<String>> leader(String election) {
+        return request(range(Contender.queueOf(election).oldest()).map(Contender::leaderIn));
+    }
+}

@@ -1,0 +1,146 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.threads.ThreadOwner;
+import java.util.Queue;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The thread {@code etcd-client}, with its tasks and timers. The JDK's executors do not fit: their callers take a lock,
+ * which a {@link StackOverflowError} can leave locked, and their futures keep an {@link Error} to themselves.
+ */
+final class ClientThread implements Executor {
+    private static final long IDLE_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    private final Thread thread;
+    private final Consumer<Throwable> onFailure;
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final TreeSet<Timer> timers = new TreeSet<>();
+    private final LongSupplier clock;
+    private final long originNanos;
+    private long timersSet;
+
+    /** Held by the running task. It is contended only after {@link #stop}. */
+    private final Object turn = new Object();
+
+    private volatile boolean stopped;
+
+    /** @param onFailure gets what a task has thrown, before the next task runs */
+    ClientThread(ThreadOwner owner, LongSupplier clock, Consumer<Throwable> onFailure) {
+        this.thread = owner.newThread("etcd-client", this::loop);
+        this.clock = clock;
+        this.originNanos = clock.getAsLong();
+        this.onFailure = onFailure;
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    /** Any thread. Each task runs once. After {@link #stop} its caller runs it, and it finds everything closed. */
+    @Override
+    public void execute(Runnable task) {
+        tasks.add(task);
+        if (stopped) {
+            drain();
+        } else {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    /** Called by a task. Timers no longer fire, and the thread ends. */
+    void stop() {
+        stopped = true;
+    }
+
+    private void loop() {
+        while (!stopped) {
+            long idleNanos = runNext();
+            if (idleNanos > 0) {
+                LockSupport.parkNanos(this, idleNanos);
+                Thread.interrupted();
+            }
+        }
+        drain();
+    }
+
+    private void drain() {
+        while (!Thread.holdsLock(turn) && !tasks.isEmpty()) {
+            runNext();
+        }
+    }
+
+    /** Returns how long there is nothing to do. Timers go first, so that no flood of calls delays a loss. */
+    private long runNext() {
+        synchronized (turn) {
+            try {
+                long idleNanos = stopped || timers.isEmpty() ? IDLE_NANOS : timers.first().dueNanos - now();
+                Runnable task = idleNanos <= 0 ? timers.first().expire() : tasks.poll();
+                if (task == null) {
+                    return idleNanos;
+                }
+                task.run();
+            } catch (Throwable e) {
+                onFailure.accept(e);
+            }
+            return 0;
+        }
+    }
+
+    /** The client's time, in nanoseconds. Any thread. */
+    long now() {
+        return clock.getAsLong() - originNanos;
+    }
+
+    /** Any thread. The timer is not set yet. */
+    Timer newTimer(Runnable task) {
+        return new Timer(task);
+    }
+
+    /** Runs its task once each time it is set. Confined to the client thread. */
+    final class Timer implements Comparable<Timer> {
+        private final Runnable task;
+        private long dueNanos;
+        private long sequence;
+
+        private Timer(Runnable task) {
+            this.task = task;
+        }
+
+        void set(long delayNanos) {
+            setAt(now() + delayNanos);
+        }
+
+        /** Replaces an earlier setting. Reads no clock, so a pause of the thread cannot move the deadline. */
+        void setAt(long deadlineNanos) {
+            cancel();
+            dueNanos = deadlineNanos;
+            sequence = ++timersSet;
+            timers.add(this);
+        }
+
+        boolean isSet() {
+            return timers.contains(this);
+        }
+
+        void cancel() {
+            timers.remove(this);
+        }
+
+        private Runnable expire() {
+            cancel();
+            return task;
+        }
+
+        @Override
+        public int compareTo(Timer other) {
+            int byTime = Long.compare(dueNanos, other.dueNanos);
+            return byTime != 0 ? byTime : Long.compare(sequence, other.sequence);
+        }
+    }
+}

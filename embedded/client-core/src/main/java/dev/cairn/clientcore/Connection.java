@@ -1,0 +1,244 @@
+package dev.cairn.clientcore;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.clientcore.port.Endpoints;
+import dev.cairn.threads.OutOfMemory;
+import dev.cairn.threads.ThreadOwner;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The threads of the clients of one member or cluster, the way to its services, and all that is open. The public
+ * methods and {@link #open} are for any thread; the rest is confined to the client thread.
+ */
+public final class Connection {
+    private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+    private static final Duration THREADS_LIMIT = Duration.ofSeconds(1);
+
+    private static final Duration REVOCATION_LIMIT = Duration.ofSeconds(3);
+
+    private final ThreadOwner threads = new ThreadOwner();
+    final ClientThread thread;
+    final CallbackPool callbacks;
+
+    /** Reads long responses from the store, in order. Its queue has those of the open calls and watches. */
+    final ThreadPoolExecutor decoder = new ThreadPoolExecutor(
+            0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> threads.newThread("etcd-decode", task));
+
+    final Revocations revocations = new Revocations();
+    final ExpiryLeases expiryLeases = new ExpiryLeases();
+    final Contenders contenders;
+    final QuorumMonitor quorum;
+
+    /** The asynchronous calls whose stages have not returned. */
+    final AtomicInteger asyncCalls = new AtomicInteger();
+
+    /** The size of the values that asynchronous calls have yet to write. */
+    final AtomicLong asyncBytes = new AtomicLong();
+
+    final Endpoints endpoints;
+    final boolean failsOver;
+
+    /** For one response, and for the values of all asynchronous writes. */
+    final long bytesMax;
+
+    private final Consumer<Throwable> onFailure;
+    private final Set<Activity> activities = new LinkedHashSet<>();
+
+    /** Known before it is in the set, because adding it may run out of memory. */
+    private @Nullable Activity arriving;
+
+    private boolean closed;
+
+    /** Whether the member waits for its first quorum. Any thread. */
+    private volatile boolean starting;
+
+    /** Why activities are aborted, unless the application has asked for that. */
+    private @Nullable Throwable failure;
+
+    /** Created in advance, for a time without memory. */
+    private final Consumer<Throwable> recovery = this::abortAfter;
+
+    /**
+     * Starts the client thread.
+     *
+     * @param failsOver whether the next attempt may reach another member
+     * @param heapBytes the memory budget
+     * @param clock monotonic, in nanoseconds
+     * @param onFailure hears that the client's own code has thrown, which ends all that is open. Must not block
+     */
+    public Connection(
+            Endpoints endpoints, boolean failsOver, long heapBytes, LongSupplier clock, Consumer<Throwable> onFailure) {
+        this.endpoints = endpoints;
+        this.failsOver = failsOver;
+        this.bytesMax = heapBytes / 4;
+        this.onFailure = onFailure;
+        thread = new ClientThread(threads, clock, this::recover);
+        callbacks = new CallbackPool(threads, thread);
+        contenders = new Contenders(thread);
+        quorum = new QuorumMonitor(this);
+        Consumer<Throwable> recoveryLater = cause -> thread.execute(() -> recover(cause));
+        threads.onError(cause -> OutOfMemory.outlast(recoveryLater, cause));
+        thread.start();
+    }
+
+    /** Runs a listener of the application on the callback pool. */
+    public void notifyListener(Runnable listener) {
+        thread.execute(() -> callbacks.enqueue(listener));
+    }
+
+    /** Logs on a callback thread, because the cause's methods may be code of the application. Any thread. */
+    void warn(String message, Throwable cause) {
+        notifyListener(() -> {
+            try {
+                LOG.warn("{}: {}", message, cause.toString(), cause);
+            } catch (RuntimeException e) {
+                LOG.warn("{}: {}", message, cause.getClass().getName());
+            }
+        });
+    }
+
+    /** Starts the activity on the client thread. */
+    void open(Activity activity) {
+        thread.execute(() -> start(activity));
+    }
+
+    /** The activity is aborted with the connection, unless it is {@linkplain #forget forgotten} before. */
+    void start(Activity activity) {
+        arriving = activity;
+        activities.add(activity);
+        arriving = null;
+        if (closed) {
+            activity.abort();
+        } else {
+            activity.start();
+        }
+    }
+
+    void forget(Activity activity) {
+        activities.remove(activity);
+    }
+
+    private void recover(Throwable cause) {
+        OutOfMemory.outlast(recovery, cause);
+    }
+
+    /** The task may have left anything half done, so nothing that is open can be trusted to go on. */
+    private void abortAfter(Throwable cause) {
+        onFailure.accept(cause);
+        if (arriving != null) {
+            activities.add(arriving);
+        }
+        Throwable before = failure;
+        failure = cause;
+        try {
+            abortAll();
+        } finally {
+            failure = before;
+        }
+        callbacks.runNow(() -> LOG.error("the client has failed; its calls, watches and locks have ended", cause));
+    }
+
+    /** In one task, so that no contender wins a lock that another one gives up here. */
+    private void abortAll() {
+        for (Activity activity : List.copyOf(activities)) {
+            try {
+                activity.abort();
+            } catch (RuntimeException | LinkageError e) {
+                // The others still have to hear of their end.
+                forget(activity);
+                callbacks.runNow(() -> LOG.error("failed to end {}", activity, e));
+            }
+        }
+    }
+
+    /** Ends all calls, watches, leases and locks, and waits this long for the revocations. New ones may follow. */
+    public void reset(Duration limit) {
+        CountDownLatch revoked = new CountDownLatch(1);
+        thread.execute(() -> {
+            abortAll();
+            revocations.whenNoneLeft(revoked::countDown);
+        });
+        if (!Uninterruptibles.awaitUninterruptibly(revoked, limit.toNanos(), TimeUnit.NANOSECONDS)) {
+            LOG.debug("leases may be left to expire");
+        }
+    }
+
+    /** Refuses new work, and then ends the rest as {@link #reset} does. Idempotent. */
+    public void close(Duration limit) {
+        thread.execute(() -> closed = true);
+        reset(limit);
+        thread.execute(() -> {
+            thread.stop();
+            revocations.cancel();
+            decoder.setKeepAliveTime(0, TimeUnit.NANOSECONDS);
+            callbacks.close();
+        });
+    }
+
+    /** The application closes a client. One in the process ends with its member instead. Any thread. */
+    void closeIfRemote() {
+        if (endpoints.isRemote()) {
+            close(REVOCATION_LIMIT);
+            endpoints.close();
+            awaitThreads();
+        }
+    }
+
+    /** Tells whether the member has yet to meet a quorum, which takes as long as the other instances need to start. */
+    public void setStarting(boolean withoutFirstQuorum) {
+        starting = withoutFirstQuorum;
+    }
+
+    boolean isStarting() {
+        return starting;
+    }
+
+    /** Call after the cluster's clock has jumped: a lease that keys share may then have less time left than it seems. */
+    public void clockHasJumped() {
+        thread.execute(expiryLeases::forget);
+    }
+
+    /** Lets the calls that end from now on say why. */
+    public void explain(Throwable cause) {
+        thread.execute(() -> failure = cause);
+    }
+
+    String closedText() {
+        String text = endpoints.isRemote() ? "the client is closed" : "the member is closed";
+        return failure == null ? text : text + ": " + failure;
+    }
+
+    /** Tells whether an activity has ended in order, or by a failure of the member or the client. */
+    void announceEnd(Notice<Void> ended) {
+        if (failure == null) {
+            ended.complete(null);
+        } else {
+            ended.fail(new EtcdException(Reason.CLOSED, closedText()));
+        }
+    }
+
+    /** Waits a second for the callbacks that are due after {@link #close}. An interrupt stays pending. */
+    public void awaitThreads() {
+        boolean interrupted = Thread.interrupted();
+        threads.awaitEnd(THREADS_LIMIT);
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.clientcore.port.CallStream;
+import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import io.grpc.Status;
+import java.util.Objects;
+import java.util.Set;
+
+/** What the status of a call means for a client. Stateless. */
+final class Errors {
+    /** The member has not acted on the request, and may accept it later. */
+    private static final Set<String> PASSING_REFUSALS = Set.of(
+            CallStream.NOT_SERVING,
+            EtcdError.AUDIT_BLOCKED_TEXT,
+            EtcdError.NO_LEADER.message(),
+            EtcdError.TOO_MANY_REQUESTS.message(),
+            EtcdError.NOT_SUPPORTED_FOR_LEARNER.message(),
+            EtcdError.LEARNER_NOT_READY.message(),
+            EtcdError.UNHEALTHY.message());
+
+    private static final Set<String> OUTDATED_LOGIN = Set.of(
+            EtcdError.INVALID_AUTH_TOKEN.message(),
+            EtcdError.AUTH_OLD_REVISION.message(),
+            EtcdError.USER_EMPTY.message());
+
+    private static final Set<String> FAILED_LOGIN =
+            Set.of(EtcdError.AUTH_FAILED.message(), EtcdError.NO_PASSWORD_USER.message());
+
+    /** A member says this of a request that it has not read. */
+    private static final String BEYOND_RECEIVE_LIMIT = "grpc: received message larger than max";
+
+    private Errors() {}
+
+    static String textOf(Status status) {
+        return Objects.requireNonNullElse(
+                status.getDescription(), status.getCode().name());
+    }
+
+    /** The status for which a watch was refused or cancelled. Its reason gives that as text. */
+    static Status ofWatch(WatchResponse cancelled) {
+        if (cancelled.getCompactRevision() != 0) {
+            return EtcdError.COMPACTED.status();
+        }
+        String text = EtcdError.descriptionIn(cancelled.getCancelReason());
+        return text.equals(EtcdError.PERMISSION_DENIED.message())
+                ? EtcdError.PERMISSION_DENIED.status()
+                : Status.INVALID_ARGUMENT.withDescription(text);
+    }
+
+    static boolean needsLogin(Status status) {
+        return OUTDATED_LOGIN.contains(textOf(status));
+    }
+
+    /** {@code UNAVAILABLE} only if the request has had no effect. */
+    private static Reason reasonOf(Status status) {
+        String text = textOf(status);
+        if (PASSING_REFUSALS.contains(text)) {
+            return Reason.UNAVAILABLE;
+        }
+        if (OUTDATED_LOGIN.contains(text) || FAILED_LOGIN.contains(text)) {
+            return Reason.DENIED;
+        }
+        if (text.equals(EtcdError.COMPACTED.message())) {
+            return Reason.COMPACTED;
+        }
+        if (text.equals(EtcdError.LEASE_NOT_FOUND.message())) {
+            return Reason.LEASE_LOST;
+        }
+        if (text.equals(EtcdError.REQUEST_TOO_LARGE.message())
+                || text.equals(EtcdError.TOO_MANY_OPERATIONS.message())
+                || text.startsWith(BEYOND_RECEIVE_LIMIT)) {
+            return Reason.TOO_LARGE;
+        }
+        return switch (status.getCode()) {
+            case PERMISSION_DENIED -> Reason.DENIED;
+            case RESOURCE_EXHAUSTED -> isAboutResponse(status) ? Reason.TOO_LARGE : Reason.NO_SPACE;
+            case INVALID_ARGUMENT, FAILED_PRECONDITION, NOT_FOUND, OUT_OF_RANGE, UNIMPLEMENTED, DATA_LOSS ->
+                Reason.REFUSED;
+            default ->
+                text.equals(EtcdError.MEMBER_NOT_ENOUGH_STARTED.message()) ? Reason.REFUSED : Reason.OUTCOME_UNKNOWN;
+        };
+    }
+
+    /** A status with a cause comes from the network, an unreadable response, or a service that has thrown. */
+    static Reason reasonOfWrite(Status status) {
+        return isAboutResponse(status) || status.getCause() != null ? Reason.OUTCOME_UNKNOWN : reasonOf(status);
+    }
+
+    /** The outcome of a read does not matter. */
+    static Reason reasonOfRead(Status status) {
+        Reason reason = reasonOf(status);
+        return reason == Reason.OUTCOME_UNKNOWN ? Reason.UNAVAILABLE : reason;
+    }
+
+    /** Whether the request was served, and only its response could not be delivered. */
+    private static boolean isAboutResponse(Status status) {
+        String text = textOf(status);
+        return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
+                && (text.equals(EtcdError.RESPONSE_TOO_LARGE.message())
+                        || !(text.startsWith("etcdserver: ") || text.startsWith(BEYOND_RECEIVE_LIMIT)));
+    }
+
+    /** Returns the failure of a future with the stack of the current thread. */
+    static EtcdException rethrown(Exception wrapper) {
+        EtcdException original = (EtcdException) Objects.requireNonNull(wrapper.getCause());
+        return new EtcdException(original.reason(), String.valueOf(original.getMessage()));
+    }
+}

@@ -1,0 +1,199 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.Event;
+import dev.cairn.client.KeyRange;
+import dev.cairn.client.Page;
+import dev.cairn.client.Query;
+import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchGrpc;
+import dev.cairn.proto.etcdserverpb.WatchProgressRequest;
+import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events of a range, revision by revision. When its stream ends, it opens another one after the last revision that
+ * it has received.
+ */
+final class EventStream extends StreamSource<WatchRequest, WatchResponse, List<Event>> {
+    /** An idle watch has to learn of new revisions, or it could not resume after a compaction. */
+    private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final WatchRequest PROGRESS = WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build();
+
+    private final WatchCreateRequest.Builder request;
+    private final ClientThread.Timer progress;
+    private final Caller caller;
+    private final KeyRange keys;
+
+    /** The last revision whose events are all received. */
+    private long revision;
+
+    /** The highest revision that a member has reported of its store. */
+    private long storeRevision;
+
+    /** The events so far of a revision that may go on in the next fragment. */
+    private List<Event> partial = new ArrayList<>();
+
+    private long partialBytes;
+    private @Nullable Operation<?> historyCheck;
+
+    EventStream(Caller caller, KeyRange keys, long afterRevision, boolean previousValues) {
+        // Leaving a member that has lost its leader is of use only if there is another one.
+        super(caller, WatchGrpc.getWatchMethod(), caller.connection().failsOver);
+        this.caller = caller;
+        this.keys = keys;
+        this.revision = afterRevision;
+        this.request = WatchCreateRequest.newBuilder()
+                .setKey(Messages.wrap(keys.start()))
+                .setRangeEnd(Messages.wrap(keys.end()))
+                .setPrevKv(previousValues)
+                .setFragment(caller.connection().endpoints.isRemote());
+        this.progress = caller.connection().thread.newTimer(this::requestProgress);
+    }
+
+    /** Succeeds with the first events after the revision, or with none if there may have been some. */
+    static Operation<List<Event>> firstChange(Caller caller, KeyRange keys, long afterRevision) {
+        EventStream stream = new EventStream(caller, keys, afterRevision, false);
+        return new Operation<>() {
+            @Override
+            void begin() {
+                stream.next(this::succeed, cause -> {
+                    if (cause.reason() == Reason.COMPACTED || cause.reason() == Reason.TOO_LARGE) {
+                        succeed(List.of());
+                    } else {
+                        fail(cause);
+                    }
+                });
+            }
+
+            @Override
+            void cleanUp() {
+                stream.close();
+            }
+        };
+    }
+
+    @Override
+    public WatchRequest request() {
+        partial = new ArrayList<>();
+        partialBytes = 0;
+        progress.set(PROGRESS_NANOS);
+        return WatchRequest.newBuilder()
+                .setCreateRequest(request.setStartRevision(revision + 1))
+                .build();
+    }
+
+    private void requestProgress() {
+        if (received.isEmpty()) {
+            exchange.stream().ifPresent(stream -> stream.offer(PROGRESS));
+        }
+        progress.set(PROGRESS_NANOS);
+    }
+
+    @Override
+    public void onResponse(WatchResponse response) {
+        if (response.getCanceled()) {
+            exchange.end(Errors.ofWatch(response));
+            return;
+        }
+        long reported = response.getHeader().getRevision();
+        if (response.getCreated() && reported < Math.min(revision, storeRevision)) {
+            checkHistory();
+            return;
+        }
+        storeRevision = Math.max(storeRevision, reported);
+        if (!response.getCreated()) {
+            exchange.resetBackoff();
+        }
+        response.getEventsList().forEach(this::add);
+        if (!response.getFragment()) {
+            completeRevision();
+        } else if (partialBytes > caller.connection().bytesMax) {
+            exchange.end(EtcdError.RESPONSE_TOO_LARGE.status());
+            return;
+        }
+        // The header of any other response may be ahead of the events.
+        if (response.getEventsCount() == 0 && !response.getCreated()) {
+            revision = Math.max(revision, reported);
+        }
+        serve();
+    }
+
+    private void add(dev.cairn.proto.mvccpb.Event message) {
+        Event event = Messages.event(message);
+        if (!partial.isEmpty() && partial.get(0).revision() != event.revision()) {
+            completeRevision();
+        }
+        // A proxy that shares a watch between its clients may begin earlier than it was asked to.
+        if (event.revision() > revision) {
+            partial.add(event);
+            partialBytes += message.getSerializedSize();
+        }
+    }
+
+    private void completeRevision() {
+        if (!partial.isEmpty()) {
+            revision = partial.get(0).revision();
+            received.add(Collections.unmodifiableList(partial));
+            partial = new ArrayList<>();
+            partialBytes = 0;
+        }
+    }
+
+    /**
+     * The member's store is older than what this watch has seen. Either the member lags, or the cluster was restored from
+     * a backup and will use those revisions again, for changes that the watch would skip. A linearizable read tells which.
+     */
+    private void checkHistory() {
+        exchange.close();
+        Operation<Page> reading = caller.range(firstKeyOf(keys));
+        historyCheck = reading;
+        reading.start(
+                page -> {
+                    if (page.revision() >= Math.min(revision, storeRevision)) {
+                        exchange.retry("the member lags behind the watch");
+                    } else {
+                        fail(new EtcdException(
+                                Reason.COMPACTED,
+                                "the cluster has gone back from revision " + revision + " to " + page.revision()
+                                        + ", as after a restore; read the keys again"));
+                    }
+                },
+                this::fail);
+    }
+
+    /** A read that the watch's user may make, and that is cheaper than one of the range. */
+    static Query firstKeyOf(KeyRange keys) {
+        return Query.of(KeyRange.of(keys.start(), new byte[0])).keysOnly();
+    }
+
+    @Override
+    public void onEnd(Status status) {
+        Reason reason = Errors.reasonOfRead(status);
+        if (reason == Reason.UNAVAILABLE) {
+            exchange.retry(Errors.textOf(status));
+        } else {
+            fail(new EtcdException(reason, exchange.describe(Errors.textOf(status))));
+        }
+    }
+
+    @Override
+    public void close() {
+        progress.cancel();
+        if (historyCheck != null) {
+            historyCheck.cancel();
+        }
+        super.close();
+    }
+}

@@ -1,0 +1,146 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leases for keys that expire. Each write gets a lease with its exact TTL, until many with a similar TTL come at
+ * once. Those then share leases, as in Kubernetes; otherwise rewriting one key would fill the cluster with empty leases.
+ *
+ * <p>A shared lease is handed out for one <em>window</em>, which is at most a twentieth of the TTL and at least a second.
+ * Its own TTL is rounded up to a multiple of the window, plus one window. So no key expires early, and none more than two
+ * windows late. Confined to the client thread.
+ */
+final class ExpiryLeases {
+    /** This many writes in a window get leases of their own. */
+    private static final int UNSHARED_MAX = 100;
+
+    /** Bounds the work of one expiry, and of the check of permissions when a key is attached. */
+    private static final int WRITES_PER_LEASE_MAX = 1000;
+
+    private static final int WINDOWS_PER_TTL = 20;
+    private static final int WINDOW_SECONDS_MAX = 32;
+    private static final int GROUPS_MAX = 1024;
+
+    /** @param shared whether other keys may have the lease too, so that it must not be revoked */
+    record Grant(long id, boolean shared) {}
+
+    /** Users do not share leases, because attaching a key takes the permission for all keys of its lease. */
+    private record Key(Login login, long ttlSeconds) {}
+
+    private final Map<Key, Group> groups = new LinkedHashMap<>();
+
+    Operation<Grant> grant(Caller caller, long ttlSeconds) {
+        long window = Long.highestOneBit(Math.max(1, Math.min(WINDOW_SECONDS_MAX, ttlSeconds / WINDOWS_PER_TTL)));
+        if (ttlSeconds <= Integer.MAX_VALUE) {
+            Key key = new Key(caller.login(), (ttlSeconds + window - 1) / window * window + window);
+            if (groups.size() == GROUPS_MAX && !groups.containsKey(key)) {
+                groups.remove(groups.keySet().iterator().next());
+            }
+            Group group = groups.computeIfAbsent(key, absent -> new Group(key.ttlSeconds(), window));
+            if (group.isBusy(caller.connection().thread.now())) {
+                return group.new Share(caller);
+            }
+        }
+        return caller.grant(ttlSeconds).map(granted -> new Grant(granted.getID(), false));
+    }
+
+    /** Shares none of the present leases any more: one has ended early, or a virtual clock has jumped. */
+    void forget() {
+        groups.clear();
+    }
+
+    /** The writes of one user with similar TTLs. */
+    private static final class Group {
+        private final long ttlSeconds;
+        private final long windowNanos;
+        private final Set<Share> waiting = new LinkedHashSet<>();
+        private long countedSinceNanos;
+        private long writes;
+        private boolean wasBusy;
+
+        private @Nullable Operation<?> granting;
+        private long lease;
+        private long sentNanos;
+        private int writesLeft;
+
+        Group(long ttlSeconds, long windowSeconds) {
+            this.ttlSeconds = ttlSeconds;
+            this.windowNanos = TimeUnit.SECONDS.toNanos(windowSeconds);
+        }
+
+        /** Counts a write. Returns whether this window or the one before has had many. */
+        boolean isBusy(long nowNanos) {
+            long ageNanos = nowNanos - countedSinceNanos;
+            if (writes == 0 || ageNanos >= windowNanos) {
+                wasBusy = writes > UNSHARED_MAX && ageNanos < 2 * windowNanos;
+                countedSinceNanos = nowNanos;
+                writes = 0;
+            }
+            writes++;
+            return wasBusy || writes > UNSHARED_MAX;
+        }
+
+        /** Gives the lease to those who wait, as far as it goes, and asks for another one for the rest. */
+        private void serve() {
+            while (!waiting.isEmpty() && granting == null) {
+                Share first = waiting.iterator().next();
+                if (writesLeft > 0 && first.askedNanos - sentNanos < windowNanos) {
+                    writesLeft--;
+                    first.succeed(new Grant(lease, true));
+                } else {
+                    renew(first.caller);
+                }
+            }
+        }
+
+        private void renew(Caller caller) {
+            Call<?, ?, LeaseGrantResponse> call = caller.grant(ttlSeconds);
+            granting = call;
+            call.start(
+                    granted -> {
+                        granting = null;
+                        lease = granted.getID();
+                        sentNanos = call.sentNanos();
+                        writesLeft = WRITES_PER_LEASE_MAX;
+                        serve();
+                    },
+                    failure -> {
+                        granting = null;
+                        List.copyOf(waiting).forEach(share -> share.fail(failure));
+                    });
+        }
+
+        /** One write's wait for the shared lease. */
+        private final class Share extends Operation<Grant> {
+            private final Caller caller;
+            private final long askedNanos;
+
+            Share(Caller caller) {
+                this.caller = caller;
+                this.askedNanos = caller.connection().thread.now();
+            }
+
+            @Override
+            void begin() {
+                waiting.add(this);
+                serve();
+            }
+
+            @Override
+            void cleanUp() {
+                waiting.remove(this);
+                if (waiting.isEmpty() && granting != null) {
+                    granting.cancel();
+                    granting = null;
+                }
+            }
+        }
+    }
+}

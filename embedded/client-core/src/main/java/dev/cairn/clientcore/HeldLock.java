@@ -1,0 +1,115 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.Leadership;
+import dev.cairn.client.Op;
+import dev.cairn.client.Page;
+import dev.cairn.client.Query;
+import dev.cairn.client.Txn;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import java.util.concurrent.CompletableFuture;
+
+/** The key of a contender and its lease. The application gets it once it is the oldest. Thread-safe. */
+final class HeldLock implements Leadership {
+    private final Caller caller;
+    private final RenewedLease lease;
+    private final String key;
+    private final long createRevision;
+
+    HeldLock(Caller caller, RenewedLease lease, String key, long createRevision) {
+        this.caller = caller;
+        this.lease = lease;
+        this.key = key;
+        this.createRevision = createRevision;
+    }
+
+    /** Gives the lease up when somebody deletes the key, or when that can no longer be seen. Client thread. */
+    void watchKey() {
+        Observation<Boolean> exists = new Observation<>(
+                caller,
+                Query.key(key).keysOnly(),
+                page -> page.first()
+                        .filter(found -> found.createRevision() == createRevision)
+                        .isPresent());
+        lease.atEnd(exists::close);
+        lease.afterRevocation(new KeyRemoval());
+        awaitDeletion(exists);
+    }
+
+    private void awaitDeletion(Observation<Boolean> exists) {
+        exists.next(
+                present -> {
+                    if (present) {
+                        awaitDeletion(exists);
+                    } else {
+                        lease.abort();
+                    }
+                },
+                failure -> lease.abort());
+    }
+
+    RenewedLease lease() {
+        return lease;
+    }
+
+    @Override
+    public String key() {
+        return key;
+    }
+
+    @Override
+    public long fencingToken() {
+        return createRevision;
+    }
+
+    @Override
+    public boolean isHeld() {
+        return lease.isAlive();
+    }
+
+    @Override
+    public CompletableFuture<Void> lost() {
+        return lease.lost();
+    }
+
+    @Override
+    public void proclaim(String value) {
+        if (!caller.commit(Txn.when(held()).then(Op.put(key, value).with(lease)))
+                .await()
+                .succeeded()) {
+            lease.lose();
+            throw new EtcdException(EtcdException.Reason.LEASE_LOST, key + " no longer leads");
+        }
+    }
+
+    @Override
+    public void close() {
+        lease.close();
+    }
+
+    @Override
+    public String toString() {
+        return key + " with token " + createRevision;
+    }
+
+    /** A key that was written without its lease outlives the revocation. That is rare, so a local read comes first. */
+    private final class KeyRemoval extends Operation<Boolean> {
+        @Override
+        void begin() {
+            run(caller.range(Query.key(key).keysOnly().serializable()), this::deleteIfFound, this::fail);
+        }
+
+        private void deleteIfFound(Page page) {
+            if (page.first().isEmpty()) {
+                succeed(false);
+                return;
+            }
+            TxnRequest deletion = Messages.txn(Txn.when(held()).then(Op.delete(key)));
+            run(
+                    caller.repeatable(KVGrpc.getTxnMethod(), deletion),
+                    response -> succeed(response.getSucceeded()),
+                    this::fail);
+        }
+    }
+}

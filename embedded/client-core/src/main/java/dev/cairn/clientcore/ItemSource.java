@@ -1,0 +1,13 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import java.util.function.Consumer;
+
+/** Produces the items of a watch on demand. Any thread may create it; its methods are for the client thread. */
+interface ItemSource<T> {
+    /** Call only after the previous item has come. A failure is final. */
+    void next(Consumer<T> onItem, Consumer<EtcdException> onFailure);
+
+    /** Nothing is reported afterwards. Idempotent. */
+    void close();
+}

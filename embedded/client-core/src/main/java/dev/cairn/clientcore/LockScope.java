@@ -1,0 +1,127 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.Lock;
+import dev.cairn.client.LockedWork;
+import dev.cairn.gotext.GoDuration;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Runs work under a lock that the work does not own, so that no way for it to end can leak the lock. Stateless. */
+final class LockScope {
+    private LockScope() {}
+
+    static <T, E extends Exception> T run(Caller caller, String name, Duration wait, LockedWork<T, E> work)
+            throws E, InterruptedException, TimeoutException {
+        Objects.requireNonNull(work, "work");
+        try (Lock lock = caller.tryLock(name, wait).awaitInterruptibly().orElseThrow(() -> taken(name, wait))) {
+            Interrupter interrupter = new Interrupter();
+            var unused = lock.lost().thenRun(interrupter::interrupt);
+            T result;
+            try {
+                result = work.run(lock);
+            } catch (Exception e) {
+                interrupter.stop();
+                requireHeld(lock, e);
+                throw e;
+            } finally {
+                interrupter.stop();
+            }
+            requireHeld(lock, null);
+            return result;
+        }
+    }
+
+    private static void requireHeld(Lock lock, @Nullable Exception ofWork) {
+        if (!lock.isHeld()) {
+            EtcdException loss = loss(lock);
+            if (ofWork != null) {
+                loss.addSuppressed(ofWork);
+            }
+            throw loss;
+        }
+    }
+
+    /** Interrupts the thread that has created it, but only while the work runs. Thread-safe. */
+    private static final class Interrupter {
+        private final Thread worker = Thread.currentThread();
+        private boolean stopped;
+        private boolean interrupted;
+
+        synchronized void interrupt() {
+            if (!stopped) {
+                interrupted = true;
+                worker.interrupt();
+            }
+        }
+
+        /** Called by the worker. Takes back an interrupt that the work has not consumed. */
+        synchronized void stop() {
+            if (interrupted && !stopped) {
+                Thread.interrupted();
+            }
+            stopped = true;
+        }
+    }
+
+    static <T> CompletableFuture<T> start(
+            Caller caller, String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) {
+        Objects.requireNonNull(work, "work");
+        CompletableFuture<T> result = new CompletableFuture<>();
+        CompletableFuture<Optional<Lock>> acquisition =
+                caller.tryLock(name, wait).async();
+        var unusedStart = acquisition.whenComplete((lock, failure) -> {
+            if (failure != null) {
+                result.completeExceptionally(failure);
+            } else if (lock.isEmpty()) {
+                result.completeExceptionally(taken(name, wait));
+            } else {
+                startHolding(caller.connection(), lock.get(), work, result);
+            }
+        });
+        var unusedCancellation = result.whenComplete((value, failure) -> acquisition.cancel(false));
+        return result;
+    }
+
+    /** Runs on a callback thread, which may block. */
+    private static <T> void startHolding(
+            Connection connection,
+            Lock lock,
+            Function<? super Lock, ? extends CompletionStage<T>> work,
+            CompletableFuture<T> result) {
+        if (result.isDone()) {
+            lock.close();
+            return;
+        }
+        var unusedLoss = lock.lost().thenRun(() -> result.completeExceptionally(loss(lock)));
+        // The stage also reports what the function throws. It may complete on a thread that must not block.
+        var unusedEnd = CompletableFuture.completedFuture(lock)
+                .thenCompose(work)
+                .whenComplete((value, failure) -> {
+                    boolean held = lock.isHeld();
+                    connection.callbacks.runNow(() -> {
+                        lock.close();
+                        if (held && failure == null) {
+                            result.complete(value);
+                        } else {
+                            result.completeExceptionally(held ? failure : loss(lock));
+                        }
+                    });
+                });
+    }
+
+    private static TimeoutException taken(String name, Duration wait) {
+        return new TimeoutException("others have had the lock " + name + " for " + GoDuration.format(wait));
+    }
+
+    private static EtcdException loss(Lock lock) {
+        return new EtcdException(Reason.LEASE_LOST, "the lock " + lock.key() + " was lost before the work ended");
+    }
+}

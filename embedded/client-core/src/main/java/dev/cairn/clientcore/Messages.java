@@ -1,0 +1,153 @@
+package dev.cairn.clientcore;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.cairn.client.Compare;
+import dev.cairn.client.Event;
+import dev.cairn.client.KeyRange;
+import dev.cairn.client.KeyValue;
+import dev.cairn.client.Keys;
+import dev.cairn.client.Op;
+import dev.cairn.client.Page;
+import dev.cairn.client.Query;
+import dev.cairn.client.Txn;
+import dev.cairn.client.TxnResult;
+import dev.cairn.proto.etcdserverpb.Compare.CompareResult;
+import dev.cairn.proto.etcdserverpb.Compare.CompareTarget;
+import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RangeResponse;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/** Converts between the types of the API and etcd's messages. Stateless. */
+final class Messages {
+    private Messages() {}
+
+    /** The array must not change afterwards. */
+    static ByteString wrap(byte[] bytes) {
+        return UnsafeByteOperations.unsafeWrap(bytes);
+    }
+
+    static RangeRequest range(Query query) {
+        RangeRequest.Builder request = RangeRequest.newBuilder()
+                .setKey(wrap(query.keys().start()))
+                .setRangeEnd(wrap(query.keys().end()))
+                .setRevision(query.revision())
+                .setLimit(query.limit())
+                .setSerializable(query.options().contains(Query.Option.SERIALIZABLE))
+                .setKeysOnly(query.options().contains(Query.Option.KEYS_ONLY));
+        if (query.options().contains(Query.Option.OLDEST)) {
+            request.setSortTarget(RangeRequest.SortTarget.CREATE)
+                    .setSortOrder(RangeRequest.SortOrder.ASCEND)
+                    .setLimit(1);
+        }
+        return request.build();
+    }
+
+    static PutRequest put(Op.Put put) {
+        return PutRequest.newBuilder()
+                .setKey(wrap(Keys.bytes(put.key())))
+                .setValue(ByteString.copyFrom(put.value()))
+                .setLease(put.lease())
+                .build();
+    }
+
+    static DeleteRangeRequest delete(KeyRange keys) {
+        return DeleteRangeRequest.newBuilder()
+                .setKey(wrap(keys.start()))
+                .setRangeEnd(wrap(keys.end()))
+                .build();
+    }
+
+    static TxnRequest txn(Txn txn) {
+        TxnRequest.Builder request = TxnRequest.newBuilder();
+        txn.conditions().forEach(condition -> fill(request.addCompareBuilder(), condition));
+        txn.success().forEach(operation -> request.addSuccess(operation(operation)));
+        txn.failure().forEach(operation -> request.addFailure(operation(operation)));
+        return request.build();
+    }
+
+    private static RequestOp.Builder operation(Op operation) {
+        if (operation instanceof Op.Put put) {
+            return RequestOp.newBuilder().setRequestPut(put(put));
+        }
+        if (operation instanceof Op.Delete delete) {
+            return RequestOp.newBuilder().setRequestDeleteRange(delete(delete.keys()));
+        }
+        return RequestOp.newBuilder().setRequestRange(range(((Op.Get) operation).query()));
+    }
+
+    private static void fill(dev.cairn.proto.etcdserverpb.Compare.Builder message, Compare condition) {
+        if (condition instanceof Compare.OfValue value) {
+            message.setKey(wrap(Keys.bytes(value.key())))
+                    .setResult(CompareResult.valueOf(value.relation().name()))
+                    .setTarget(CompareTarget.VALUE)
+                    .setValue(ByteString.copyFromUtf8(value.value()));
+            return;
+        }
+        Compare.OfField field = (Compare.OfField) condition;
+        message.setKey(wrap(Keys.bytes(field.key())))
+                .setResult(CompareResult.valueOf(field.relation().name()));
+        switch (field.field()) {
+            case VERSION -> message.setTarget(CompareTarget.VERSION).setVersion(field.number());
+            case CREATE_REVISION -> message.setTarget(CompareTarget.CREATE).setCreateRevision(field.number());
+            case MOD_REVISION -> message.setTarget(CompareTarget.MOD).setModRevision(field.number());
+            case LEASE -> message.setTarget(CompareTarget.LEASE).setLease(field.number());
+        }
+    }
+
+    static Page page(Query query, RangeResponse response) {
+        long revision =
+                query.revision() != 0 ? query.revision() : response.getHeader().getRevision();
+        List<KeyValue> keyValues = new ArrayList<>(response.getKvsCount());
+        response.getKvsList().forEach(each -> keyValues.add(keyValue(each)));
+        Optional<Query> next = Optional.empty();
+        if (response.getMore() && !query.options().contains(Query.Option.OLDEST)) {
+            byte[] last = response.getKvs(response.getKvsCount() - 1).getKey().toByteArray();
+            KeyRange rest = KeyRange.of(
+                    Arrays.copyOf(last, last.length + 1), query.keys().end());
+            next = Optional.of(new Query(rest, revision, query.limit(), query.options()));
+        }
+        return new Page(keyValues, revision, response.getCount(), next);
+    }
+
+    static TxnResult result(Txn txn, TxnResponse response) {
+        List<Op> ran = response.getSucceeded() ? txn.success() : txn.failure();
+        List<Page> pages = new ArrayList<>();
+        long deleted = 0;
+        for (int i = 0; i < ran.size(); i++) {
+            if (ran.get(i) instanceof Op.Get get) {
+                pages.add(page(get.query(), response.getResponses(i).getResponseRange()));
+            }
+            deleted += response.getResponses(i).getResponseDeleteRange().getDeleted();
+        }
+        return new TxnResult(response.getSucceeded(), response.getHeader().getRevision(), pages, deleted);
+    }
+
+    static Event event(dev.cairn.proto.mvccpb.Event event) {
+        return new Event(
+                Keys.of(event.getKv().getKey().toByteArray()),
+                event.getKv().getModRevision(),
+                event.getType() == dev.cairn.proto.mvccpb.Event.EventType.PUT
+                        ? Optional.of(keyValue(event.getKv()))
+                        : Optional.empty(),
+                event.hasPrevKv() ? Optional.of(keyValue(event.getPrevKv())) : Optional.empty());
+    }
+
+    private static KeyValue keyValue(dev.cairn.proto.mvccpb.KeyValue stored) {
+        return new KeyValue(
+                Keys.of(stored.getKey().toByteArray()),
+                stored.getValue().asReadOnlyByteBuffer(),
+                stored.getCreateRevision(),
+                stored.getModRevision(),
+                stored.getVersion(),
+                stored.getLease());
+    }
+}

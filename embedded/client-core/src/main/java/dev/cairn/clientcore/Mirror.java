@@ -1,0 +1,156 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.Event;
+import dev.cairn.client.KeyCache.View;
+import dev.cairn.client.KeyValue;
+import dev.cairn.client.Keys;
+import dev.cairn.client.Page;
+import dev.cairn.client.Query;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * Follows the keys of a range in memory: it lists them, applies the events after that revision, and lists again when those
+ * are compacted. Its views share their structure, so a change costs time logarithmic in the number of keys. Confined to
+ * the client thread.
+ */
+final class Mirror {
+    /** What a key takes on the heap besides its name and its value, roughly. */
+    private static final int ENTRY_BYTES = 160;
+
+    private final Caller caller;
+    private final Query query;
+    private final Consumer<View> onChange;
+    private final Consumer<EtcdException> onFailure;
+
+    private TreePMap<String, KeyValue> keyValues = TreePMap.empty(Keys::compare);
+    private long bytes;
+    private @Nullable Operation<?> listing;
+    private @Nullable EventStream events;
+    private boolean closed;
+
+    /**
+     * @param query the range, and the options for reading it
+     * @param onChange gets the first view, and one after each response that has changed it
+     */
+    Mirror(Caller caller, Query query, Consumer<View> onChange, Consumer<EtcdException> onFailure) {
+        this.caller = caller;
+        this.query = query;
+        this.onChange = onChange;
+        this.onFailure = onFailure;
+    }
+
+    void start() {
+        keyValues = TreePMap.empty(Keys::compare);
+        bytes = 0;
+        list(query);
+    }
+
+    private void list(Query rest) {
+        Operation<Page> reading = caller.range(rest);
+        listing = reading;
+        reading.start(this::listed, failure -> {
+            if (failure.reason() == Reason.TOO_LARGE && rest.limit() > 1) {
+                list(rest.limit(rest.limit() / 2));
+            } else if (failure.reason() == Reason.COMPACTED) {
+                start();
+            } else {
+                onFailure.accept(failure);
+            }
+        });
+    }
+
+    private void listed(Page page) {
+        page.keyValues().forEach(this::put);
+        if (page.next().isPresent() && fits()) {
+            list(page.next().get());
+        } else {
+            EventStream stream = new EventStream(caller, query.keys(), page.revision(), false);
+            events = stream;
+            publish(page.revision(), stream);
+        }
+    }
+
+    private boolean fits() {
+        return bytes <= caller.connection().bytesMax;
+    }
+
+    private void publish(long revision, EventStream stream) {
+        if (!fits()) {
+            close();
+            onFailure.accept(new EtcdException(
+                    Reason.TOO_LARGE, "the keys " + query.keys() + " take more than a quarter of the memory budget"));
+            return;
+        }
+        onChange.accept(new View(revision, keyValues));
+        if (!closed) {
+            stream.next(first -> apply(first, stream), this::interrupted);
+        }
+    }
+
+    /** Applies the whole response, which may have thousands of revisions. */
+    private void apply(List<Event> first, EventStream stream) {
+        long revision = 0;
+        for (List<Event> ofRevision = first; ofRevision != null; ofRevision = stream.received.poll()) {
+            for (Event event : ofRevision) {
+                revision = event.revision();
+                event.current().ifPresentOrElse(this::put, () -> remove(event.key()));
+            }
+        }
+        publish(revision, stream);
+    }
+
+    private void interrupted(EtcdException failure) {
+        if (failure.reason() == Reason.COMPACTED || failure.reason() == Reason.TOO_LARGE) {
+            start();
+        } else {
+            onFailure.accept(failure);
+        }
+    }
+
+    private void put(KeyValue version) {
+        KeyValue kept = query.options().contains(Query.Option.KEYS_ONLY) ? withoutValue(version) : version;
+        bytes += bytesOf(kept) - bytesOf(keyValues.get(kept.key()));
+        keyValues = keyValues.plus(kept.key(), kept);
+    }
+
+    private void remove(String key) {
+        bytes -= bytesOf(keyValues.get(key));
+        keyValues = keyValues.minus(key);
+    }
+
+    private static KeyValue withoutValue(KeyValue whole) {
+        return new KeyValue(
+                whole.key(),
+                ByteBuffer.allocate(0),
+                whole.createRevision(),
+                whole.modRevision(),
+                whole.version(),
+                whole.lease());
+    }
+
+    private static long bytesOf(@Nullable KeyValue version) {
+        return version == null ? 0 : ENTRY_BYTES + version.key().length() + version.valueSize();
+    }
+
+    /** The failure to report if the first list is given up now. */
+    EtcdException unfinished(Reason reason, String why) {
+        return listing == null ? new EtcdException(reason, why) : listing.unfinished(reason, why);
+    }
+
+    /** Nothing is reported afterwards. Idempotent. */
+    void close() {
+        closed = true;
+        if (listing != null) {
+            listing.cancel();
+        }
+        if (events != null) {
+            events.close();
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.Page;
+import dev.cairn.client.Query;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The results of a query: it reads, waits for a change after the revision that it has read, and reads again. This suits
+ * a query that selects a few keys, perhaps of a range that is too large for a {@link Mirror}.
+ *
+ * @param <T> what is reported of a page. An item that equals the one before is left out
+ */
+final class Observation<T> implements ItemSource<T> {
+    private final Caller caller;
+    private final Query query;
+    private final Function<Page, T> view;
+    private @Nullable Operation<?> step;
+    private @Nullable T reported;
+    private long revision;
+
+    Observation(Caller caller, Query query, Function<Page, T> view) {
+        this.caller = caller;
+        this.query = query;
+        this.view = view;
+    }
+
+    @Override
+    public void next(Consumer<T> onItem, Consumer<EtcdException> onFailure) {
+        if (reported == null) {
+            read(onItem, onFailure);
+        } else {
+            step = EventStream.firstChange(caller, query.keys(), revision);
+            step.start(changed -> read(onItem, onFailure), onFailure);
+        }
+    }
+
+    private void read(Consumer<T> onItem, Consumer<EtcdException> onFailure) {
+        Operation<Page> reading = caller.range(query);
+        step = reading;
+        reading.start(
+                page -> {
+                    revision = page.revision();
+                    T item = view.apply(page);
+                    if (item.equals(reported)) {
+                        next(onItem, onFailure);
+                    } else {
+                        reported = item;
+                        onItem.accept(item);
+                    }
+                },
+                onFailure);
+    }
+
+    @Override
+    public void close() {
+        if (step != null) {
+            step.cancel();
+        }
+    }
+}

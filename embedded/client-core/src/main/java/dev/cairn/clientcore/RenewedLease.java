@@ -1,0 +1,219 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.Lease;
+import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lease and its renewals. The methods of {@link Lease} and {@link #lose} are for any thread, the rest for the client
+ * thread.
+ *
+ * <p>The cluster counts the TTL from some time after a renewal was sent. So a holder that counts from the sending gives
+ * the lease up first. Renewals overlap, because one that went to a dead leader must not delay the next.
+ */
+final class RenewedLease implements Lease, Activity {
+    private static final int RENEWALS_PER_TTL = 4;
+
+    /** This fraction of the TTL is left for the holder to notice the loss, and for clocks that differ in speed. */
+    private static final int MARGIN_PARTS = 10;
+
+    private final Caller caller;
+    private final Connection connection;
+    private final long id;
+    private final long ttlNanos;
+    private final Notice<Void> lost;
+    private final CountDownLatch revoked = new CountDownLatch(1);
+    private final ClientThread.Timer renewal;
+    private final ClientThread.Timer expiry;
+    private final Deque<Operation<?>> renewals = new ArrayDeque<>(RENEWALS_PER_TTL);
+    private final List<Runnable> endActions = new ArrayList<>();
+    private final Runnable ending = this::abort;
+    private @Nullable Operation<?> sequel;
+    private boolean ended;
+
+    private enum State {
+        HELD,
+        RELEASED,
+        LOST
+    }
+
+    private final Object lock = new Object();
+
+    // Guarded by the lock, so that a holder who has seen the end never gets the lease back.
+    private State state = State.HELD;
+    private long confirmedNanos;
+    private long givenUpNanos;
+    private @Nullable Thread givenUpBy;
+
+    private RenewedLease(Caller caller, LeaseGrantResponse granted, long sentNanos) {
+        this.caller = caller;
+        this.connection = caller.connection();
+        this.id = granted.getID();
+        this.ttlNanos = Caller.nanosOf(Duration.ofSeconds(granted.getTTL()));
+        this.confirmedNanos = sentNanos;
+        this.lost = new Notice<>(connection);
+        this.renewal = connection.thread.newTimer(this::renew);
+        this.expiry = connection.thread.newTimer(this::watchDeadline);
+    }
+
+    static Operation<RenewedLease> grant(Caller caller) {
+        Call<?, ?, LeaseGrantResponse> call = caller.grant(caller.sessionTtlSeconds());
+        return call.map(granted -> {
+            RenewedLease lease = new RenewedLease(caller, granted, call.sentNanos());
+            caller.connection().start(lease);
+            return lease;
+        });
+    }
+
+    @Override
+    public void start() {
+        renewal.setAt(confirmedNanos + ttlNanos / RENEWALS_PER_TTL);
+        watchDeadline();
+    }
+
+    private long deadlineNanos() {
+        synchronized (lock) {
+            return confirmedNanos + ttlNanos - ttlNanos / MARGIN_PARTS;
+        }
+    }
+
+    private void renew() {
+        if (!isAlive()) {
+            // Also after a close() that had no memory or stack left to tell this thread.
+            abort();
+            return;
+        }
+        renewal.set(ttlNanos / RENEWALS_PER_TTL);
+        if (renewals.size() == RENEWALS_PER_TTL) {
+            renewals.remove().cancel();
+        }
+        Renewal next = new Renewal(caller.withTimeout(Duration.ofNanos(ttlNanos)), id);
+        renewals.add(next);
+        // A failure needs no action: either a later renewal succeeds, or the deadline passes.
+        next.start(
+                sentNanos -> {
+                    renewals.remove(next);
+                    sentNanos.ifPresentOrElse(this::renewed, this::abort);
+                },
+                failure -> {});
+    }
+
+    private void renewed(long sentNanos) {
+        synchronized (lock) {
+            if (isAlive() && sentNanos - confirmedNanos > 0) {
+                confirmedNanos = sentNanos;
+            }
+        }
+    }
+
+    private void watchDeadline() {
+        if (isAlive()) {
+            expiry.setAt(deadlineNanos());
+        } else {
+            abort();
+        }
+    }
+
+    @Override
+    public long id() {
+        return id;
+    }
+
+    @Override
+    public boolean isAlive() {
+        synchronized (lock) {
+            return state == State.HELD && connection.thread.now() < deadlineNanos();
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> lost() {
+        return lost.newFuture();
+    }
+
+    /** Runs the action when the lease is lost or released, which it must not be yet. */
+    void atEnd(Runnable action) {
+        endActions.add(action);
+    }
+
+    /** {@link #close} waits for this operation too. */
+    void afterRevocation(Operation<?> operation) {
+        sequel = operation;
+    }
+
+    boolean isLost() {
+        synchronized (lock) {
+            return state == State.LOST;
+        }
+    }
+
+    /** Whether this thread has closed the lease. */
+    boolean isReleasedBy(@Nullable Thread thread) {
+        synchronized (lock) {
+            return state == State.RELEASED && givenUpBy == thread;
+        }
+    }
+
+    /** The first end counts. Returns its time. */
+    private long giveUp(State end) {
+        synchronized (lock) {
+            if (state == State.HELD) {
+                state = end;
+                givenUpBy = Thread.currentThread();
+                givenUpNanos = connection.thread.now();
+            }
+            return givenUpNanos;
+        }
+    }
+
+    /** Tells the holder, and only then revokes the lease, which a new leader would extend. */
+    @Override
+    public void abort() {
+        giveUp(State.LOST);
+        if (isLost()) {
+            lost.complete(null);
+        } else {
+            lost.cancel();
+        }
+        if (!ended) {
+            ended = true;
+            renewal.cancel();
+            expiry.cancel();
+            renewals.forEach(Operation::cancel);
+            connection.revocations.revoke(caller, id, sequel, revoked::countDown);
+            endActions.forEach(Runnable::run);
+        }
+        connection.forget(this);
+    }
+
+    void lose() {
+        giveUp(State.LOST);
+        connection.thread.execute(ending);
+    }
+
+    @Override
+    public void close() {
+        long sinceNanos = giveUp(State.RELEASED);
+        connection.thread.execute(ending);
+        try {
+            revoked.await(
+                    sinceNanos + Caller.nanosOf(caller.timeout()) - connection.thread.now(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            // The revocation goes on.
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "lease " + Long.toHexString(id);
+    }
+}

@@ -1,0 +1,227 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.Op;
+import dev.cairn.gotext.GoDuration;
+import dev.cairn.threads.OutOfMemory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An {@link Operation} on behalf of the application, with its time limit. This is where the application's threads meet
+ * the client thread: they call one of {@link #await}, {@link #awaitInterruptibly} and {@link #async}, once.
+ */
+final class Request<T> implements Activity {
+    /** A member queues no more than this either. */
+    private static final int ASYNC_CALLS_MAX = 20_000;
+
+    private static final long RECEIPT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private enum Receipt {
+        PENDING,
+        TAKEN,
+        ABANDONED
+    }
+
+    private final Connection connection;
+    private final Operation<T> operation;
+    private final Duration limit;
+    private final long createdNanos;
+    private final ClientThread.Timer timeout;
+    private final CompletableFuture<T> outcome = new CompletableFuture<>();
+
+    // Set before the start.
+
+    private boolean async;
+    private long dueNanos;
+    private long bytes;
+    private @Nullable Consumer<T> disposal;
+
+    /**
+     * Whether the outcome has found its caller. Writing it takes neither stack nor heap, so it works after any error.
+     */
+    private volatile Receipt receipt = Receipt.PENDING;
+
+    private boolean settled;
+
+    Request(Connection connection, Operation<T> operation, Duration limit) {
+        this.connection = connection;
+        this.operation = operation;
+        this.limit = limit;
+        this.createdNanos = connection.thread.now();
+        this.dueNanos = createdNanos + Caller.nanosOf(limit);
+        this.timeout = connection.thread.newTimer(
+                () -> giveUp(Reason.UNAVAILABLE, "timed out after " + GoDuration.format(limit)));
+    }
+
+    /** For a result that holds something. The action runs on the client thread if the caller does not take it. */
+    Request<T> orDispose(Consumer<T> action) {
+        disposal = action;
+        return this;
+    }
+
+    /** For an operation that keeps its own time limit. */
+    Request<T> dueAfter(Duration wait) {
+        dueNanos = createdNanos + Caller.nanosOf(wait);
+        return this;
+    }
+
+    /** Counts what these operations write against the bound of asynchronous calls. */
+    Request<T> writing(List<? extends Op> operations) {
+        for (Op each : operations) {
+            bytes += each instanceof Op.Put put
+                    ? put.key().length() + put.value().remaining()
+                    : 0;
+        }
+        return this;
+    }
+
+    /** An interrupt ends the request as its timeout does, and stays pending. */
+    T await() {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new EtcdException(Reason.UNAVAILABLE, "interrupted");
+        }
+        Receipt last = Receipt.ABANDONED;
+        try {
+            connection.open(this);
+            T result = awaitOutcome();
+            last = Receipt.TAKEN;
+            return result;
+        } catch (ExecutionException | CompletionException e) {
+            throw Errors.rethrown(e);
+        } finally {
+            receipt = last;
+        }
+    }
+
+    private T awaitOutcome() throws ExecutionException {
+        try {
+            return outcome.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            // Only the client thread knows whether a write was sent.
+            connection.thread.execute(() -> giveUp(Reason.UNAVAILABLE, "interrupted"));
+            return outcome.join();
+        }
+    }
+
+    T awaitInterruptibly() throws InterruptedException {
+        try {
+            return await();
+        } catch (EtcdException e) {
+            if (e.reason() == Reason.UNAVAILABLE && Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            throw e;
+        }
+    }
+
+    /** The future belongs to the caller. Completing it gives the request up. */
+    CompletableFuture<T> async() {
+        if (connection.asyncCalls.get() >= ASYNC_CALLS_MAX) {
+            return CompletableFuture.failedFuture(new EtcdException(
+                    Reason.UNAVAILABLE, "more than " + ASYNC_CALLS_MAX + " asynchronous calls are open"));
+        }
+        if (bytes > 0 && connection.asyncBytes.get() >= connection.bytesMax) {
+            return CompletableFuture.failedFuture(
+                    new EtcdException(Reason.UNAVAILABLE, "asynchronous writes take a quarter of the memory budget"));
+        }
+        async = true;
+        outcome.whenComplete((result, failure) -> {
+            if (receipt == Receipt.PENDING) {
+                connection.thread.execute(() -> giveUp(Reason.UNAVAILABLE, "cancelled"));
+            }
+        });
+        connection.open(this);
+        connection.asyncCalls.incrementAndGet();
+        connection.asyncBytes.addAndGet(bytes);
+        return outcome;
+    }
+
+    @Override
+    public void start() {
+        if (receipt == Receipt.ABANDONED) {
+            abort();
+            return;
+        }
+        timeout.setAt(createdNanos + Caller.nanosOf(limit));
+        operation.start(this::succeed, this::fail);
+    }
+
+    @Override
+    public void abort() {
+        giveUp(Reason.CLOSED, connection.closedText());
+    }
+
+    private void giveUp(Reason reason, String why) {
+        if (!settled) {
+            EtcdException failure = operation.unfinished(reason, why);
+            operation.cancel();
+            fail(failure);
+        }
+    }
+
+    private void fail(EtcdException failure) {
+        settle(() -> outcome.completeExceptionally(failure));
+    }
+
+    private void succeed(T result) {
+        if (disposal == null) {
+            settle(() -> outcome.complete(result));
+        } else if (async) {
+            settle(() -> {
+                // A late complete() would help to run the stages, which may block.
+                if (outcome.isDone() || !outcome.complete(result)) {
+                    dispose(result);
+                }
+            });
+        } else {
+            settle(() -> outcome.complete(result));
+            checkReceipt(() -> dispose(result));
+        }
+    }
+
+    /** Frees a result that has not reached the application. Any thread. */
+    void dispose(T result) {
+        connection.thread.execute(() -> Objects.requireNonNull(disposal).accept(result));
+    }
+
+    private void checkReceipt(Runnable dispose) {
+        if (receipt == Receipt.PENDING) {
+            connection.thread.newTimer(() -> checkReceipt(dispose)).set(RECEIPT_NANOS);
+        } else if (receipt == Receipt.ABANDONED) {
+            dispose.run();
+        }
+    }
+
+    private void settle(Runnable completion) {
+        if (async) {
+            receipt = Receipt.TAKEN;
+            Consumer<Throwable> failing = outcome::completeExceptionally;
+            connection.callbacks.enqueue(dueNanos, () -> {
+                connection.asyncBytes.addAndGet(-bytes);
+                try {
+                    completion.run();
+                } catch (OutOfMemoryError e) {
+                    OutOfMemory.outlast(failing, e);
+                    throw e;
+                } finally {
+                    connection.asyncCalls.decrementAndGet();
+                }
+            });
+        } else {
+            completion.run();
+        }
+        settled = true;
+        timeout.cancel();
+        connection.forget(this);
+    }
+}

@@ -1,0 +1,159 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.Watch;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hands the items of a source to the application. It keeps one item ready. The methods of {@link Watch} are for any
+ * thread; the state is confined to the client thread.
+ */
+final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
+    private final ItemSource<T> source;
+    private final AtomicBoolean listening = new AtomicBoolean();
+    private volatile boolean closed;
+
+    private final Deque<Poll> polls = new ArrayDeque<>(1);
+    private @Nullable T ready;
+    private @Nullable EtcdException failure;
+
+    private SourceWatch(Connection connection, ItemSource<T> source) {
+        super(connection);
+        this.source = source;
+    }
+
+    static <T> Watch<T> open(Connection connection, ItemSource<T> source) {
+        SourceWatch<T> watch = new SourceWatch<>(connection, source);
+        connection.open(watch);
+        return watch;
+    }
+
+    @Override
+    public void start() {
+        fetch();
+    }
+
+    private void fetch() {
+        source.next(this::offer, this::fail);
+    }
+
+    private void offer(T item) {
+        if (polls.isEmpty()) {
+            ready = item;
+        } else {
+            polls.remove().succeed(Optional.of(item));
+            // In a new task, or the stack would grow with the number of readers.
+            connection.thread.execute(() -> {
+                if (failure == null) {
+                    fetch();
+                }
+            });
+        }
+    }
+
+    private void fail(EtcdException cause) {
+        failure = failure == null ? cause : failure;
+        List.copyOf(polls).forEach(poll -> poll.fail(cause));
+    }
+
+    @Override
+    public void abort() {
+        closed = true;
+        ready = null;
+        announceEnd();
+        fail(new EtcdException(Reason.CLOSED, "the watch is closed"));
+        source.close();
+        connection.forget(this);
+    }
+
+    @Override
+    public T take() throws InterruptedException {
+        return poll(Caller.FOREVER).orElseThrow();
+    }
+
+    @Override
+    public Optional<T> poll(Duration wait) throws InterruptedException {
+        return new Request<>(connection, new Poll(wait), Caller.FOREVER).awaitInterruptibly();
+    }
+
+    @Override
+    public Watch<T> forEach(Consumer<? super T> listener) {
+        Objects.requireNonNull(listener, "listener");
+        if (!listening.compareAndSet(false, true)) {
+            throw new IllegalStateException("this watch has a listener already");
+        }
+        passNext(listener);
+        return this;
+    }
+
+    private void passNext(Consumer<? super T> listener) {
+        connection.thread.execute(() -> new Poll(Caller.FOREVER)
+                .start(
+                        item -> connection.callbacks.enqueue(() -> pass(item.orElseThrow(), listener)),
+                        this::endListener));
+    }
+
+    private void pass(T item, Consumer<? super T> listener) {
+        try {
+            if (!closed) {
+                listener.accept(item);
+            }
+        } catch (Throwable e) {
+            connection.thread.execute(() -> endListener(e));
+            return;
+        }
+        passNext(listener);
+    }
+
+    private void endListener(Throwable cause) {
+        if (!closed) {
+            abortWith("watch has ended", cause);
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        connection.thread.execute(this::abort);
+    }
+
+    /** Waits for one item. */
+    private final class Poll extends Operation<Optional<T>> {
+        private final ClientThread.Timer patience = connection.thread.newTimer(() -> succeed(Optional.empty()));
+        private final long waitNanos;
+
+        Poll(Duration wait) {
+            waitNanos = Caller.nanosOf(wait);
+        }
+
+        @Override
+        void begin() {
+            T item = ready;
+            if (item != null) {
+                ready = null;
+                succeed(Optional.of(item));
+                fetch();
+            } else if (failure != null) {
+                fail(failure);
+            } else {
+                polls.add(this);
+                patience.set(waitNanos);
+            }
+        }
+
+        @Override
+        void cleanUp() {
+            polls.remove(this);
+            patience.cancel();
+        }
+    }
+}

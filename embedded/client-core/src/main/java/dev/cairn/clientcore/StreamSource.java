@@ -1,0 +1,78 @@
+package dev.cairn.clientcore;
+
+import dev.cairn.client.EtcdException;
+import dev.cairn.clientcore.port.CallStream;
+import io.grpc.MethodDescriptor;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The items of a streaming call. It holds those of one response, and asks for the next when they are taken. */
+abstract class StreamSource<Q, R, T> implements ItemSource<T>, Exchange.Handler<Q, R, R> {
+    final Exchange<Q, R, R> exchange;
+    final Deque<T> received = new ArrayDeque<>();
+    private @Nullable Consumer<T> reader;
+    private Consumer<EtcdException> failureHandler = cause -> {};
+    private @Nullable EtcdException failure;
+    private boolean opened;
+
+    StreamSource(Caller caller, MethodDescriptor<Q, R> method, boolean requiresLeader) {
+        exchange = new Exchange<>(caller, method, requiresLeader, this);
+    }
+
+    @Override
+    public final void next(Consumer<T> onItem, Consumer<EtcdException> onFailure) {
+        reader = onItem;
+        failureHandler = onFailure;
+        if (opened) {
+            serve();
+        } else {
+            opened = true;
+            exchange.open();
+        }
+    }
+
+    /** Call after each response. */
+    final void serve() {
+        Consumer<T> waiting = reader;
+        if (waiting != null && !received.isEmpty()) {
+            reader = null;
+            waiting.accept(received.remove());
+        } else if (waiting != null && failure != null) {
+            close();
+            failureHandler.accept(failure);
+        }
+        if (received.isEmpty()) {
+            exchange.stream().ifPresent(CallStream::next);
+        }
+    }
+
+    /** The reader gets the failure after the items that came before it. */
+    final void fail(EtcdException cause) {
+        failure = cause;
+        serve();
+    }
+
+    @Override
+    public final boolean isRepeatable() {
+        return true;
+    }
+
+    @Override
+    public final R convert(R response) {
+        return response;
+    }
+
+    @Override
+    public final void onLoginFailure(EtcdException cause) {
+        fail(cause);
+    }
+
+    @Override
+    public void close() {
+        reader = null;
+        received.clear();
+        exchange.close();
+    }
+}

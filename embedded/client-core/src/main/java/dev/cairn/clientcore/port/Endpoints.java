@@ -1,0 +1,22 @@
+package dev.cairn.clientcore.port;
+
+import java.util.Optional;
+
+/** Chooses the member for each attempt. The defaults are those of members in this JVM. Thread-safe. */
+public interface Endpoints {
+    /** Empty while no member can be reached. Does not block. */
+    Optional<Endpoint> current();
+
+    /** Why there is no {@link #current} member. */
+    default String obstacle() {
+        return CallStream.NOT_SERVING;
+    }
+
+    /** Whether the members are reached over the network. They then serve many clients, and may be etcd. */
+    default boolean isRemote() {
+        return false;
+    }
+
+    /** Frees the connections and threads of a remote transport. Idempotent. */
+    default void close() {}
+}

@@ -1,0 +1,5 @@
+/** What the client needs of a transport. One implementation reaches a member in this JVM, the other the network. */
+@NullMarked
+package dev.cairn.clientcore.port;
+
+import org.jspecify.annotations.NullMarked;

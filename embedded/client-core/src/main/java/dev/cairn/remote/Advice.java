@@ -1,0 +1,87 @@
+package dev.cairn.remote;
+
+import dev.cairn.proto.EtcdError;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.security.cert.CertificateException;
+import java.util.Objects;
+import javax.net.ssl.SSLException;
+
+/** Says which step towards a member has failed, and what a person can do about it. Stateless. */
+final class Advice {
+    /** Causes may form a cycle. */
+    private static final int CAUSES_MAX = 16;
+
+    private Advice() {}
+
+    static String forName(MemberUrl url) {
+        return "the name " + url.host() + " does not resolve; check its spelling and the name service";
+    }
+
+    /** For a connection that has ended before the member's first answer. */
+    static String forConnection(MemberUrl url, Status status) {
+        String text = String.valueOf(status.getDescription());
+        Throwable cause = status.getCause();
+        for (int i = 0; cause != null && i < CAUSES_MAX; i++, cause = cause.getCause()) {
+            if (cause instanceof NotSslRecordException) {
+                return "TLS has failed, because the port does not use it; begin the endpoint with http://";
+            }
+            if (cause instanceof SSLException) {
+                return forTls(url, cause);
+            }
+            if (cause instanceof ConnectException || cause instanceof NoRouteToHostException) {
+                return "cannot connect (" + cause.getMessage()
+                        + "); check that the member runs, its --listen-client-urls, and the firewall";
+            }
+            text = Objects.requireNonNullElse(cause.getMessage(), text);
+        }
+        if (text.startsWith("etcdserver: ")) {
+            return forCall(text);
+        }
+        return "the connection has ended without an answer of etcd (" + text + "); check that this is a client port, "
+                + (url.secure()
+                        ? "that it uses TLS, and whether it demands a client certificate"
+                        : "and begin the endpoint with https:// if it uses TLS");
+    }
+
+    private static String forTls(MemberUrl url, Throwable failure) {
+        String text = String.valueOf(failure.getMessage());
+        String advice;
+        if (text.contains("subject alternative") || text.contains("No name matching")) {
+            advice = "use a name that the member's certificate has, or add " + url.host() + " to it";
+        } else if (failure.getCause() instanceof CertificateException) {
+            advice = "give trustedCertificates() the authority of the member's certificate, and check its dates";
+        } else if (text.contains("certificate") || text.contains("unknown_ca")) {
+            advice = "give certificate() a valid one from an authority in the member's --trusted-ca-file";
+        } else {
+            advice = "check that the port uses TLS, and see the member's log";
+        }
+        return "TLS has failed (" + text + "); " + advice;
+    }
+
+    /** Adds to what a member has answered. */
+    static String forCall(String text) {
+        if (is(text, EtcdError.NO_LEADER)) {
+            return text + "; the member has no quorum: check that a majority of the members run and reach each other";
+        }
+        if (is(text, EtcdError.AUTH_FAILED)) {
+            return text + "; the login has failed: check the name and the password given to user()";
+        }
+        if (is(text, EtcdError.USER_EMPTY)) {
+            return text + "; the cluster demands a login: set user(), or a client certificate with a user's name";
+        }
+        if (is(text, EtcdError.PERMISSION_DENIED)) {
+            return text + "; log in as a user whose roles cover these keys, including any key prefix";
+        }
+        if (is(text, EtcdError.NOT_SUPPORTED_FOR_LEARNER)) {
+            return text + "; use the endpoints of voting members";
+        }
+        return text;
+    }
+
+    private static boolean is(String text, EtcdError error) {
+        return text.equals(error.message());
+    }
+}

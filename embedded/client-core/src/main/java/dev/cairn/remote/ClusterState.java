@@ -1,0 +1,80 @@
+package dev.cairn.remote;
+
+import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
+import dev.cairn.proto.etcdserverpb.PutResponse;
+import dev.cairn.proto.etcdserverpb.RangeResponse;
+import dev.cairn.proto.etcdserverpb.ResponseHeader;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** What a client has learnt of its cluster, from any of its members. Thread-safe. */
+final class ClusterState {
+    private final AtomicLong id = new AtomicLong();
+    private final AtomicLong revision = new AtomicLong();
+
+    /** That of the latest call that had one. Probes borrow it. */
+    private final AtomicReference<String> token = new AtomicReference<>("");
+
+    /** Returns why this member must not be used. The first ID counts; a proxy shows none. */
+    Optional<String> refuse(long clusterId) {
+        long known = id.updateAndGet(before -> before == 0 ? clusterId : before);
+        return clusterId == 0 || clusterId == known
+                ? Optional.empty()
+                : Optional.of("the member belongs to cluster " + Long.toHexString(clusterId)
+                        + ", but this client has used "
+                        + Long.toHexString(known) + "; correct the endpoints, or create a new client if the cluster was"
+                        + " replaced");
+    }
+
+    /** The highest revision that a response has shown. */
+    long revision() {
+        return revision.get();
+    }
+
+    /** Notes the revision of any response that shows keys. */
+    void observe(Object response) {
+        ResponseHeader header = headerOf(response);
+        if (header != null) {
+            revision.accumulateAndGet(header.getRevision(), Math::max);
+        }
+    }
+
+    /** A linearizable read has shown less than was known before it began, so the cluster was restored from a backup. */
+    void goBackTo(long restored) {
+        revision.set(restored);
+    }
+
+    private static @Nullable ResponseHeader headerOf(Object response) {
+        if (response instanceof RangeResponse range) {
+            return range.getHeader();
+        }
+        if (response instanceof PutResponse put) {
+            return put.getHeader();
+        }
+        if (response instanceof DeleteRangeResponse delete) {
+            return delete.getHeader();
+        }
+        if (response instanceof TxnResponse txn) {
+            return txn.getHeader();
+        }
+        return response instanceof WatchResponse watch ? watch.getHeader() : null;
+    }
+
+    String token() {
+        return token.get();
+    }
+
+    void useToken(String used) {
+        if (!used.isEmpty()) {
+            token.set(used);
+        }
+    }
+
+    void forgetToken(String refused) {
+        token.updateAndGet(latest -> latest.equals(refused) ? "" : latest);
+    }
+}

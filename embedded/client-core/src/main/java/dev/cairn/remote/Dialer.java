@@ -1,0 +1,152 @@
+package dev.cairn.remote;
+
+import dev.cairn.dns.Names;
+import dev.cairn.dns.SystemNames;
+import dev.cairn.dns.UnknownNameException;
+import dev.cairn.threads.ThreadOwner;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.EventLoop;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.grpc.netty.shaded.io.netty.handler.ssl.JdkSslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** Resolves the names of members and opens channels to them, with threads of its own. Thread-safe. */
+final class Dialer {
+    private static final Names NAMES = new SystemNames();
+
+    /** Bounds the connections for one name. They are chosen at random. */
+    private static final int ADDRESSES_MAX = 8;
+
+    /** Bounds what a watch buffers while its reader is slow. */
+    private static final int WINDOW_BYTES = 1 << 20;
+
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
+
+    /** The outcome of {@link #prepare}: either addresses, or a problem. */
+    record Route(
+            List<InetSocketAddress> addresses, @Nullable SSLContext tls, String problem) {
+        static Route failed(String problem) {
+            return new Route(List.of(), null, problem);
+        }
+    }
+
+    private final ThreadOwner threads = new ThreadOwner();
+    private final EventLoopGroup group = new MultiThreadIoEventLoopGroup(
+            1, (ThreadFactory) task -> threads.newThread("etcd-io", task), NioIoHandler.newFactory());
+    final EventLoop loop = group.next();
+
+    /** A lookup cannot be interrupted, so each has a thread. There is at most one at a time for each endpoint. */
+    private final ExecutorService lookups =
+            Executors.newCachedThreadPool(task -> threads.newThread("etcd-lookup", task));
+
+    private final Map<MemberUrl, CompletableFuture<Route>> preparing = new ConcurrentHashMap<>();
+    private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
+    private final Supplier<SSLContext> tls;
+    private final int responseBytesMax;
+
+    Dialer(Supplier<SSLContext> tls, long responseBytesMax) {
+        this.tls = tls;
+        this.responseBytesMax = (int) Math.min(Integer.MAX_VALUE, responseBytesMax);
+    }
+
+    /** Does what blocks before a connection: it resolves the name anew, and gets the present TLS context. */
+    void prepare(MemberUrl url, Consumer<Route> onLoop) {
+        preparing.values().removeIf(CompletableFuture::isDone);
+        var unused = preparing
+                .computeIfAbsent(url, absent -> CompletableFuture.supplyAsync(() -> routeTo(url), lookups))
+                .exceptionally(failure -> Route.failed("cannot prepare the connection: " + failure.getCause()))
+                .thenAcceptAsync(onLoop, loop);
+    }
+
+    private Route routeTo(MemberUrl url) {
+        try {
+            List<InetAddress> found = new ArrayList<>(NAMES.addresses(url.host()));
+            Collections.shuffle(found);
+            return new Route(
+                    found.stream()
+                            .limit(ADDRESSES_MAX)
+                            .map(address -> new InetSocketAddress(address, url.port()))
+                            .toList(),
+                    url.secure() ? Objects.requireNonNull(tls.get(), "the SSLContext") : null,
+                    "");
+        } catch (UnknownNameException e) {
+            return Route.failed(Advice.forName(url));
+        }
+    }
+
+    /** Returns a channel that connects with its first call. The member's certificate must have the URL's host. */
+    ManagedChannel open(MemberUrl url, InetSocketAddress address, @Nullable SSLContext context) {
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(address)
+                // If gRPC cannot split an authority, it expects a certificate for all of it.
+                .overrideAuthority(
+                        url.host().contains("_") ? url.host() : url.authority().replaceFirst("%.*]", "]"))
+                .eventLoopGroup(group)
+                .channelType(NioSocketChannel.class, InetSocketAddress.class)
+                .directExecutor()
+                .disableRetry()
+                .flowControlWindow(WINDOW_BYTES)
+                .maxInboundMessageSize(responseBytesMax)
+                .userAgent("cairn-client");
+        ManagedChannel channel =
+                (context == null ? builder.usePlaintext() : builder.sslContext(forHttp2(context))).build();
+        channels.removeIf(ManagedChannel::isTerminated);
+        channels.add(channel);
+        return channel;
+    }
+
+    private static SslContext forHttp2(SSLContext context) {
+        return new JdkSslContext(
+                context,
+                true,
+                null,
+                IdentityCipherSuiteFilter.INSTANCE,
+                new ApplicationProtocolConfig(
+                        Protocol.ALPN,
+                        SelectorFailureBehavior.NO_ADVERTISE,
+                        SelectedListenerFailureBehavior.ACCEPT,
+                        "h2"),
+                ClientAuth.NONE,
+                null,
+                false);
+    }
+
+    /** Runs the last task on {@code etcd-io}, ends all connections, and waits a second for the threads. */
+    void close(Runnable last) {
+        loop.execute(() -> {
+            last.run();
+            channels.forEach(ManagedChannel::shutdownNow);
+            lookups.shutdownNow();
+            var unused = group.shutdownGracefully(0, CLOSE_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+        });
+        threads.awaitEnd(CLOSE_LIMIT);
+    }
+}

@@ -1,0 +1,148 @@
+package dev.cairn.remote;
+
+import dev.cairn.clientcore.port.CallStream;
+import dev.cairn.clientcore.port.Endpoint;
+import dev.cairn.clientcore.port.Headers;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RangeResponse;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection to one member, and the application's calls on it. It is never connected again: a new connection may
+ * reach another cluster, and is a new link. Thread-safe.
+ */
+final class Link implements Endpoint {
+    /** Allows for the pause between two probes, and for a move to another member. */
+    private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
+
+    final MemberUrl url;
+    final ManagedChannel channel;
+    private final ClusterState cluster;
+    private final KeyPrefix prefix;
+    private final Set<RemoteCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
+    private final AtomicReference<@Nullable Runnable> awaitsQuorum = new AtomicReference<>();
+
+    /** Whether a serializable read has just found the member behind what the client has seen. */
+    private final AtomicBoolean lagging = new AtomicBoolean();
+
+    private volatile @Nullable String retired;
+    private volatile String doubt = "";
+
+    Link(MemberUrl url, ManagedChannel channel, ClusterState cluster, KeyPrefix prefix) {
+        this.url = url;
+        this.channel = channel;
+        this.cluster = cluster;
+        this.prefix = prefix;
+    }
+
+    @Override
+    public <Q, R> CallStream<Q> start(
+            MethodDescriptor<Q, R> method,
+            Metadata headers,
+            Q request,
+            boolean repeatable,
+            CallStream.Listener<R> listener) {
+        String token = Headers.tokenOf(headers);
+        cluster.useToken(token);
+        if (request instanceof RangeRequest range && range.getSerializable() && lagging.getAndSet(false)) {
+            @SuppressWarnings("unchecked") // The request has this class.
+            Q linearizable = (Q) range.toBuilder().setSerializable(false).build();
+            return start(method, Headers.of(token, true), linearizable, repeatable, listener);
+        }
+        RemoteCall<Q, R> call = new RemoteCall<>(channel, method, repeatable);
+        calls.add(call);
+        call.start(headers, prefix.add(request), new Delivery<>(call, request, listener));
+        String why = retired;
+        if (why != null) {
+            call.redirect(why);
+        }
+        return call;
+    }
+
+    private final class Delivery<Q, R> implements RemoteCall.Observer<R> {
+        private final RemoteCall<Q, R> call;
+        private final CallStream.Listener<R> listener;
+        private final boolean serializable;
+        private final long revisionBefore = cluster.revision();
+        private boolean stale;
+
+        Delivery(RemoteCall<Q, R> call, Q request, CallStream.Listener<R> listener) {
+            this.call = call;
+            this.listener = listener;
+            this.serializable = request instanceof RangeRequest range && range.getSerializable();
+        }
+
+        @Override
+        public void onResponse(R response) {
+            if (response instanceof RangeResponse range && range.getHeader().getRevision() < revisionBefore) {
+                if (serializable) {
+                    // The next attempt is linearizable, so it waits for the member to catch up.
+                    stale = true;
+                    lagging.set(true);
+                    return;
+                }
+                cluster.goBackTo(range.getHeader().getRevision());
+            }
+            cluster.observe(response);
+            listener.onReply(new RemoteCall.Decoded<>(prefix.remove(response)));
+        }
+
+        @Override
+        public void onClose(Status status) {
+            calls.remove(call);
+            if (stale) {
+                listener.onClose(Status.UNAVAILABLE.withDescription(
+                        "the member has not reached revision " + revisionBefore + ", which this client has seen"));
+            } else if (call.isSent()) {
+                listener.onClose(status);
+            } else {
+                listener.onClose(Status.UNAVAILABLE.withDescription(CallStream.NOT_SERVING));
+            }
+        }
+    }
+
+    @Override
+    public void checkQuorum(Runnable onConfirmed) {
+        awaitsQuorum.set(onConfirmed);
+    }
+
+    void confirmQuorum() {
+        Runnable waiting = awaitsQuorum.getAndSet(null);
+        if (waiting != null) {
+            waiting.run();
+        }
+    }
+
+    @Override
+    public Duration silenceMax() {
+        return SILENCE_MAX;
+    }
+
+    /** @param problem what the latest probe has found; empty for nothing */
+    void doubt(String problem) {
+        doubt = problem;
+    }
+
+    @Override
+    public String describe(String problem) {
+        String known = doubt;
+        return url + ": " + Advice.forCall(problem)
+                + (known.isEmpty() || known.startsWith(problem) ? "" : " (" + known + ")");
+    }
+
+    /** Sends the reads and the watches elsewhere. The connection closes when the writes have ended too. */
+    void retire(String why) {
+        retired = why;
+        channel.shutdown();
+        calls.forEach(call -> call.redirect(why));
+    }
+}

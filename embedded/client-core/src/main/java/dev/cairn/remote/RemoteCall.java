@@ -1,0 +1,157 @@
+package dev.cairn.remote;
+
+import com.google.protobuf.MessageLite;
+import dev.cairn.clientcore.port.CallStream;
+import dev.cairn.clientcore.port.Reply;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import io.grpc.Attributes;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** One gRPC call, which knows whether its request can have left the process. Thread-safe. */
+final class RemoteCall<Q, R> implements CallStream<Q> {
+    /** Responses up to this size are converted on the client thread. */
+    private static final int SHORT_BYTES_MAX = 64 << 10;
+
+    /** Runs on {@code etcd-io}. */
+    interface Observer<R> {
+        void onResponse(R response);
+
+        void onClose(Status status);
+    }
+
+    private final MethodDescriptor<Q, R> method;
+    private final ClientCall<Q, R> call;
+    private final boolean repeatable;
+
+    /** Whether one response ends the call. A renewal is a stream, but is used so here. */
+    private final boolean single;
+
+    /** Set when a connection has given the call a stream. Nothing was sent before. */
+    private volatile boolean sent;
+
+    private volatile boolean answering;
+    private volatile boolean answered;
+    private volatile @Nullable Status interruption;
+
+    /** Whether a response has been asked for and has not come. */
+    private final AtomicBoolean demanded = new AtomicBoolean(true);
+
+    // Guarded by this, as all uses of the call are.
+    private boolean started;
+    private boolean cancelled;
+
+    /** @param repeatable whether the request does no harm if it runs twice */
+    RemoteCall(Channel channel, MethodDescriptor<Q, R> method, boolean repeatable) {
+        this.repeatable = repeatable;
+        this.method = method;
+        this.single = method.getType().serverSendsOneMessage() || method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
+        this.call =
+                channel.newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(new ClientStreamTracer.Factory() {
+                    @Override
+                    public ClientStreamTracer newClientStreamTracer(
+                            ClientStreamTracer.StreamInfo info, Metadata headers) {
+                        return new ClientStreamTracer() {
+                            @Override
+                            public void streamCreated(Attributes transport, Metadata sentHeaders) {
+                                sent = true;
+                            }
+                        };
+                    }
+                }));
+    }
+
+    synchronized void start(Metadata headers, Q request, Observer<R> observer) {
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onHeaders(Metadata received) {
+                        answering = true;
+                    }
+
+                    @Override
+                    public void onMessage(R response) {
+                        answered = true;
+                        demanded.set(false);
+                        observer.onResponse(response);
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        observer.onClose(Objects.requireNonNullElse(interruption, status));
+                    }
+                },
+                headers);
+        started = true;
+        call.request(1);
+        call.sendMessage(request);
+        if (single || method.getType().clientSendsOneMessage()) {
+            call.halfClose();
+        }
+    }
+
+    /** Whether a member may have received the request. */
+    boolean isSent() {
+        return sent;
+    }
+
+    @Override
+    public synchronized void offer(Q request) {
+        if (!cancelled && call.isReady()) {
+            call.sendMessage(request);
+        }
+    }
+
+    @Override
+    public synchronized void next() {
+        if (!cancelled && demanded.compareAndSet(false, true)) {
+            call.request(1);
+        }
+    }
+
+    /** A call that has its only response ends by itself. Members count each cancellation as a failure. */
+    @Override
+    public synchronized void cancel() {
+        if (started && !cancelled && !(single && answered)) {
+            cancelled = true;
+            call.cancel("the client has given the call up", null);
+        }
+    }
+
+    /**
+     * Ends the call so that it is repeated at another member. A write is left to finish, because it must not be repeated,
+     * and so is a read whose response is arriving.
+     */
+    void redirect(String why) {
+        if (repeatable && !(single && answering)) {
+            interruption = Status.UNAVAILABLE.withDescription(why);
+            cancel();
+        }
+    }
+
+    /** A response that gRPC has already decoded, within the limit on its size. */
+    record Decoded<R>(R response) implements Reply<R> {
+        @Override
+        public boolean isLong() {
+            return response instanceof MessageLite message && message.getSerializedSize() > SHORT_BYTES_MAX;
+        }
+
+        @Override
+        public R read(long bytesMax) {
+            return response;
+        }
+
+        @Override
+        public void discard() {
+            // It holds only heap.
+        }
+    }
+}

@@ -1,0 +1,268 @@
+package dev.cairn.it.javaclient;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.cairn.client.EtcdClient;
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.Event;
+import dev.cairn.client.KeyCache;
+import dev.cairn.client.KeyRange;
+import dev.cairn.client.Lease;
+import dev.cairn.client.Lock;
+import dev.cairn.client.Query;
+import dev.cairn.client.Watch;
+import dev.cairn.it.cluster.Group;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.Seed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The remote client while connections, members and the quorum fail, against Cairn and against etcd. */
+@Timeout(240)
+@ParameterizedClass
+@ValueSource(strings = {"cairn", "etcd"})
+class ClientFaultsTest {
+    private static final Duration LIMIT = ClientSuite.LIMIT;
+
+    private final Path program;
+    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+
+    @TempDir
+    Path directory;
+
+    ClientFaultsTest(String server) {
+        program = server.equals("etcd") ? Group.real() : Group.ours();
+    }
+
+    private <T extends AutoCloseable> T own(T resource) {
+        opened.push(resource);
+        return resource;
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable resource : opened) {
+            resource.close();
+        }
+    }
+
+    private ServerProcess server(String name, String... flags) throws IOException {
+        return own(ServerProcess.start(program, Files.createDirectory(directory.resolve(name)), flags));
+    }
+
+    private EtcdClient connect(String... endpoints) {
+        return own(EtcdClient.connect(endpoints)).withTimeout(LIMIT);
+    }
+
+    private static List<ServerProcess> membersOf(Group group) {
+        return IntStream.range(0, 3).mapToObj(group::member).toList();
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldResumeExactlyAndSendAWriteOnlyOnce() throws Exception {
+        ServerProcess server = server("only");
+        FaultyRelay relay = own(new FaultyRelay(server.clientPort()));
+        EtcdClient direct = connect(server.clientUrl());
+        EtcdClient client = connect(relay.url());
+        direct.put("/events/before", "");
+        Watch<List<Event>> watch = client.watch(KeyRange.prefix("/events/"));
+
+        // The connection breaks before the first event, and then twice while the watch catches up.
+        relay.refuse();
+        List<Long> written = IntStream.range(0, 52)
+                .mapToObj(i -> direct.put("/events/" + i, new byte[4000]))
+                .toList();
+        relay.cutAfter(20_000);
+        relay.heal();
+        for (long revision : written) {
+            assertThat(watch.take()).singleElement().extracting(Event::revision).isEqualTo(revision);
+            if (revision == written.get(2)) {
+                relay.cut();
+            }
+        }
+
+        // Either the response of a probe or that of the write is lost.
+        await().atMost(LIMIT).until(() -> {
+            direct.delete("/once");
+            client.get("/once");
+            relay.cutAfter(0);
+            return client.async()
+                            .put("/once", "")
+                            .handle((revision, failure) ->
+                                    failure instanceof EtcdException e && e.reason() == Reason.OUTCOME_UNKNOWN)
+                            .join()
+                    && client.get("/once").isPresent();
+        });
+        assertThat(client.get("/once").orElseThrow().version()).isOne();
+
+        KeyCache cache = client.cache("/events/");
+        relay.refuse();
+        direct.delete(KeyRange.prefix("/events/"));
+        direct.put("/events/after", "");
+        direct.compact(direct.put("/other", ""));
+        relay.heal();
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(cache.view().keyValues()).containsOnlyKeys("/events/after"));
+    }
+
+    /** Two servers with the same name and peer URL have the same cluster ID, as a cluster and its restored backup do. */
+    @Test
+    @MostlyWaits
+    void shouldNoticeARestoredClusterAndRefuseAnotherOne() throws Exception {
+        String[] same = {
+            "--name=same",
+            "--initial-advertise-peer-urls=http://127.0.0.1:1",
+            "--initial-cluster=same=http://127.0.0.1:1"
+        };
+        FaultyRelay relay = own(new FaultyRelay(server("original", same).clientPort()));
+        ServerProcess restored = server("restored", same);
+        connect(restored.clientUrl()).put("/key", "restored");
+        EtcdClient client = connect(relay.url());
+        IntStream.range(0, 5).forEach(i -> client.put("/key", "original"));
+        Watch<List<Event>> watch = client.watch(KeyRange.key("/key"));
+        client.put("/key", "original");
+        watch.take();
+        KeyCache cache = client.cache("/key");
+        long last = client.put("/key", "last");
+        watch.take();
+        await().atMost(LIMIT).until(() -> cache.view().revision() == last);
+
+        relay.redirect(restored.clientPort());
+        ClientSuite.assertFails(Reason.COMPACTED, watch::take);
+        await().atMost(LIMIT)
+                .until(() -> cache.view().get("/key").orElseThrow().value().equals("restored"));
+        assertThat(client.get(Query.key("/key").serializable()).toMap()).containsValue("restored");
+
+        ServerProcess foreign = server("foreign");
+        relay.redirect(foreign.clientPort());
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThatThrownBy(
+                                () -> client.withTimeout(Duration.ofSeconds(1)).put("/key", ""))
+                        .hasMessageContainingAll(relay.url(), "belongs to cluster"));
+        assertThat(connect(foreign.clientUrl()).get("/key")).isEmpty();
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldOutlastFaultsOfItsMembers() throws Exception {
+        Group group = own(Group.found(directory, List.of(), program, program, program));
+        leaveAFrozenMember(group);
+        loseTheQuorum(group);
+        keepTheHistory(group);
+    }
+
+    /** Each client knows only the follower at first, and learns of the others from it. */
+    private void leaveAFrozenMember(Group group) throws Exception {
+        int leader = group.awaitLeader();
+        ServerProcess follower = group.member((leader + 1) % 3);
+        EtcdClient client = own(EtcdClient.builder()
+                .endpoints(follower.clientUrl())
+                .followMembers(true)
+                .sessionTtl(Duration.ofSeconds(6))
+                .connect());
+        BlockingQueue<Boolean> contact = new LinkedBlockingQueue<>();
+        client.addQuorumListener(contact::add);
+        await().atMost(LIMIT).until(() -> contact.contains(true));
+        Lease lease = client.lease();
+        Watch<List<Event>> watch = client.watch(KeyRange.key("/frozen"));
+
+        follower.signal("STOP");
+        try {
+            EtcdClient other = connect(group.member(leader).clientUrl());
+            other.put("/frozen", "", Duration.ofSeconds(6));
+            assertThat(client.get("/frozen")).isPresent();
+            assertThat(watch.poll(Duration.ofSeconds(10))).isPresent();
+            assertThat(watch.take().get(0).current())
+                    .as("the expiry of a lease that nobody renews")
+                    .isEmpty();
+            assertThat(lease.isAlive()).isTrue();
+        } finally {
+            follower.signal("CONT");
+        }
+    }
+
+    /** etcd's leader goes on renewing for up to two election timeouts, which the client must not count. */
+    private void loseTheQuorum(Group group) throws Exception {
+        ServerProcess leader = group.member(group.awaitLeader());
+        List<ServerProcess> followers =
+                membersOf(group).stream().filter(member -> member != leader).toList();
+        EtcdClient client = connect(leader.clientUrl()).withSessionTtl(Duration.ofSeconds(2));
+        Watch<List<Event>> watch = client.watch(KeyRange.key("/quorum"));
+        Lock lock = client.lock("/quorum-lock");
+
+        followers.forEach(member -> member.signal("STOP"));
+        try {
+            // The time is the subject here: nine tenths of the TTL, and 100 ms for the signal.
+            Thread.sleep(1900);
+            assertThat(lock.isHeld()).isFalse();
+            await().atMost(LIMIT)
+                    .untilAsserted(() -> assertThatThrownBy(() ->
+                                    client.withTimeout(Duration.ofMillis(500)).get("/quorum"))
+                            .hasMessageContainingAll(leader.clientUrl(), "no quorum"));
+            assertThat(client.get(Query.key("/quorum").serializable()).count()).isZero();
+        } finally {
+            followers.forEach(member -> member.signal("CONT"));
+        }
+        group.ctlUntilDone(0, "put", "/quorum", "back");
+        assertThat(watch.take().get(0).current().orElseThrow().value()).isEqualTo("back");
+    }
+
+    private void keepTheHistory(Group group) throws Exception {
+        List<FaultyRelay> relays = new ArrayList<>();
+        for (ServerProcess member : membersOf(group)) {
+            relays.add(own(new FaultyRelay(member.clientPort())));
+        }
+        EtcdClient client = connect(relays.stream().map(FaultyRelay::url).toArray(String[]::new))
+                .withTimeout(Duration.ofSeconds(2))
+                .withSessionTtl(Duration.ofSeconds(2));
+        String direct = group.member(group.awaitLeader()).clientUrl();
+        long seed = Seed.choose();
+        Random random = new Random(seed);
+        ClientHistory history = new ClientHistory(client, connect(direct), direct);
+        try {
+            for (int round = Integer.getInteger("cairn.client.rounds", 8); round > 0; round--) {
+                relays.forEach(relay -> disturb(relay, random));
+                Thread.sleep(random.nextInt(2500));
+                relays.forEach(FaultyRelay::heal);
+                history.awaitProgress();
+            }
+            history.stop();
+            history.check();
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(Seed.replay(seed), e);
+        } finally {
+            history.stop();
+        }
+    }
+
+    private static void disturb(FaultyRelay relay, Random random) {
+        switch (random.nextInt(6)) {
+            case 0 -> relay.cut();
+            case 1 -> relay.cutAfter(random.nextInt(3000));
+            case 2 -> relay.refuse();
+            case 3 -> relay.delay(random.nextInt(400));
+            default -> relay.freeze();
+        }
+    }
+}
