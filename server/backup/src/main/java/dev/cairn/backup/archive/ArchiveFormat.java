@@ -134,11 +134,7 @@ final class ArchiveFormat {
         value.copyTo(to);
     }
 
-    /**
-     * Decodes the header of a group and checks it completely.
-     *
-     * @param bytes the bytes of the header
-     */
+    /** Decodes the header of a group, and checks its mark, its checksum and its lengths. */
     static GroupHeader groupHeader(ByteBuffer bytes) throws FormatException {
         if (bytes.getInt(0) != GROUP_MARK) {
             throw new FormatException("missing group header");

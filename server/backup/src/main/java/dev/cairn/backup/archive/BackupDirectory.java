@@ -27,7 +27,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file names in the backup directory of one founding of a cluster. Immutable; each call reads the directory again.
+ * Names and lists the files in the backup directory of one founding of a cluster. Immutable; each listing reads the
+ * directory again.
  *
  * <pre>
  * BACKUP-DIR/CLUSTER-FOUNDING/
@@ -45,11 +46,12 @@ import org.jspecify.annotations.Nullable;
  *   archive/key              the ID of the key with which the last full backup was uploaded
  * </pre>
  *
- * <p>Earlier releases wrote the ID of a <i>line</i>, an archive without a gap, in place of {@code tTIMELINE}. They left
- * it out of a full backup without an archive, and the oldest also left out the index. They ignore today's names.
+ * <p>Earlier releases had no timelines. In place of {@code tTIMELINE} they wrote the ID of a <i>line</i>, which is an
+ * archive without a gap. Their full backups name no line if the archive was switched off, and those of the oldest
+ * releases name no index either. Earlier releases ignore files that name a timeline.
  *
- * <p>IDs have 16 hex digits and revisions have 19 decimal digits, so that names sort by their content. Files
- * with other names are neither read nor removed.
+ * <p>IDs have 16 hex digits and revisions have 19 decimal digits, so that names sort by their content. Files with other
+ * names are neither read nor removed.
  */
 public final class BackupDirectory {
     private static final Pattern FULL =
@@ -59,7 +61,7 @@ public final class BackupDirectory {
     private static final Pattern FOUNDING = Pattern.compile("[0-9a-f]{16}(-[0-9a-f]{16})?");
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'");
 
-    /** The line of all files that name a timeline: any of them may continue another one of the same branch. */
+    /** All files that name a timeline share this line, because within a branch any of them may continue another. */
     private static final long COMMON_LINE = 0;
 
     private final Path top;
@@ -71,12 +73,13 @@ public final class BackupDirectory {
     }
 
     /**
-     * A full backup.
+     * A full backup, as its file name describes it.
      *
-     * @param time a whole second, not before the time of the content
+     * @param time when the content was read, rounded up to a whole second
      * @param revision the newest revision in the backup
-     * @param index the last log entry in the backup; 0 if the name does not tell
-     * @param line only segments of this line continue it; empty if none does
+     * @param index the last log entry in the backup; 0 if the name does not include it
+     * @param line only segments of this line can continue the backup; empty if it was taken without an archive by an
+     *     earlier release
      * @param timeline 0 for a file of an earlier release
      */
     public record Full(Path file, Instant time, long revision, long index, OptionalLong line, long timeline) {
@@ -86,14 +89,14 @@ public final class BackupDirectory {
     }
 
     /**
-     * A segment of the archive.
+     * A segment of the archive, as its file name describes it.
      *
      * @param after the segment contains revisions after this one
      * @param timeline 0 for a file of an earlier release
-     * @param created the time of creation, by the clock of the member that created it. Among its segments that begin
-     *     at one revision, a later one has a higher value even if the clock was set back.
-     * @param end where the segment ends; null if the name does not tell
-     * @param limit readers ignore what exceeds it, because the branch has left the timeline there
+     * @param created when the segment was created, by the clock of its writer. If a member creates two segments that
+     *     begin at the same revision, the second has the higher value even if the clock was set back.
+     * @param end where the segment ends; null if the name does not include it
+     * @param limit the position at which the branch leaves the segment's timeline. Readers ignore everything after it.
      */
     public record Segment(
             Path file,
@@ -108,7 +111,7 @@ public final class BackupDirectory {
             return new Segment(file, after, line, timeline, member, created, end, newLimit);
         }
 
-        /** The same segment under its name in a bucket, which tells where it ends. */
+        /** Returns this segment under the name that it has in a bucket, which includes its end. */
         public Segment uploaded(Position last) {
             if (timeline == 0) {
                 return this;
@@ -158,7 +161,7 @@ public final class BackupDirectory {
         }
     }
 
-    /** Lists the directories of foundings with these names beside this one. */
+    /** Lists the directories of foundings in the backup directory whose names match the predicate. */
     public List<Inventory> siblings(Predicate<String> names) throws IOException {
         List<Inventory> found = new ArrayList<>();
         for (Path each : Directories.list(top)) {
@@ -180,7 +183,10 @@ public final class BackupDirectory {
         return nameOf(path);
     }
 
-    /** The last ID in the name. It stands for the files that earlier releases have written here. */
+    /**
+     * The last ID in the directory's name. Files of earlier releases have no timeline, so {@link History} uses this ID
+     * for them instead.
+     */
     long id() {
         String name = name();
         return isFounding(name) ? Long.parseUnsignedLong(name.substring(name.length() - 16), 16) : name.hashCode();
@@ -235,14 +241,14 @@ public final class BackupDirectory {
         return archive().resolve(link.name());
     }
 
-    /** All files; none when the directory does not exist. */
+    /** Lists all files. The result is empty if the directory does not exist. */
     public Inventory inventory() throws IOException {
         List<Path> files = new ArrayList<>(files(path));
         files.addAll(files(archive()));
         return inventory(files);
     }
 
-    /** What these files tell, which need not exist. */
+    /** Builds an inventory from these file names alone. The files need not exist. */
     public Inventory inventory(Collection<Path> files) {
         List<Full> fulls = new ArrayList<>();
         List<Segment> segments = new ArrayList<>();
@@ -261,14 +267,14 @@ public final class BackupDirectory {
         return new Inventory(this, new Catalog(fulls, segments), markers, links);
     }
 
-    /** Creates an empty file among the segments, durably. */
+    /** Durably creates the empty file of a marker or a link in the directory of the segments. */
     public void mark(String name) throws IOException {
         prepare();
         Files.write(archive().resolve(name), new byte[0]);
         Directories.sync(archive());
     }
 
-    /** The name of a file below the backup directory, beginning with that of the founding. */
+    /** The path of a file relative to the backup directory. It begins with the directory of the founding. */
     public String relative(Path file) {
         return top.relativize(file).toString().replace(file.getFileSystem().getSeparator(), "/");
     }
@@ -283,12 +289,12 @@ public final class BackupDirectory {
         return FOUNDING.matcher(name).matches();
     }
 
-    /** Whether earlier releases named a directory like this: by the cluster ID alone. */
+    /** Whether this name is a cluster ID without a founding ID, as earlier releases named their directories. */
     public static boolean isUnlabelled(String name) {
         return isFounding(name) && name.indexOf('-') < 0;
     }
 
-    /** How the names of the segments begin that contain the revisions after this one. */
+    /** The prefix of the names of all segments that begin right after this revision. */
     public static String segmentPrefix(long after) {
         return decimal(after + 1);
     }

@@ -4,11 +4,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The backups of one cluster: those of its last timeline and of all ancestors. Immutable.
+ * The backups of one cluster: the files of its last timeline and of all ancestors of that timeline. Immutable.
  *
- * @param id the last timeline. A branch that only earlier releases wrote has the ID in the name of its directory.
- * @param files each segment of an ancestor is limited to what the branch shares with it
- * @param ends where the branch leaves each of its timelines; {@link Position#OPEN} for the last
+ * @param id the last timeline. If only earlier releases wrote the branch, this is the last ID in the name of its
+ *     directory.
+ * @param files the full backups and segments. A segment of an ancestor is limited to the part that belongs to this
+ *     branch.
+ * @param ends where the branch leaves each of its timelines; {@link Position#OPEN} for the last timeline
  * @param directory the name of the directory that the cluster used last
  */
 public record Branch(long id, Catalog files, Map<Long, Position> ends, String directory, boolean abandoned) {

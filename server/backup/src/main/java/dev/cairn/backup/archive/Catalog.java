@@ -16,10 +16,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The full backups and segments in a directory or in a bucket, and what their names tell. Immutable;
- * reads no file.
+ * The full backups and segments in a directory or a bucket. Immutable. It works from the file names; only
+ * {@link #reach} may cause a file to be read.
  *
- * @param fulls oldest first, by revision and log index. The clock only orders those with the same content.
+ * @param fulls oldest first, by revision and then by log index. The time only orders backups for which both are equal.
  * @param segments by revision, then by time of creation
  */
 public record Catalog(List<Full> fulls, List<Segment> segments) {
@@ -40,7 +40,9 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
         segments = segments.stream().distinct().sorted(SEGMENT_ORDER).toList();
     }
 
-    /** A member within one timeline, or one line of an earlier release. Its segments follow each other. */
+    /**
+     * A member within one timeline, or within one line of an earlier release. A writer has one open segment at a time.
+     */
     private record Writer(long line, long timeline, long member) {
         static Writer of(Segment segment) {
             return new Writer(segment.line(), segment.timeline(), segment.member());
@@ -55,9 +57,13 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
     }
 
     /**
-     * The segments that may tell something about the time after a full backup. These are all of its line, except those
-     * whose timeline had ended before the backup, or whose writer had begun another one. Segments of different writers
-     * can overlap, so a successor by another writer proves nothing.
+     * The segments that may have records from after this full backup. These are the segments of its line, with two
+     * exceptions: segments whose timeline had ended before the backup, and segments that their writer had already
+     * followed with another one.
+     *
+     * <p>For example, take a backup of revision 100. Member A has segments that begin after revisions 10, 80 and 120,
+     * and member B has one that begins after revision 50. Only A's first segment is left out, because A continued it at
+     * revision 80. B's segment stays: segments of different writers can overlap, so it may reach beyond revision 100.
      */
     public List<Segment> continuing(Full full) {
         List<Segment> line = segments.stream()
@@ -82,9 +88,11 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
     }
 
     /**
-     * The full backup from which to restore a time: the newest one before it, of the line in which a file was begun
-     * last. Earlier releases wrote one line for each directory, so in a bucket that need not be the line of the newest
-     * backup.
+     * The full backup from which to restore this time. Among the files that were begun by that time, the latest one
+     * selects a line, and the result is the newest full backup of that line up to that time.
+     *
+     * <p>The result need not be the newest backup of all. Earlier releases wrote one line for each member's directory,
+     * so a bucket can have several lines, and a member may have continued an older one.
      */
     public Optional<Full> startFor(Instant time) {
         Map<OptionalLong, Instant> lastBegun = new HashMap<>();
@@ -116,7 +124,7 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
                 .reduce(Instant.MIN, Catalog::later);
     }
 
-    /** The files of some lines. Full backups without an archive have the empty line. */
+    /** The files whose line matches the predicate. The line is empty for a full backup that no archive continues. */
     public Catalog lines(Predicate<OptionalLong> wanted) {
         return new Catalog(
                 fulls.stream().filter(full -> wanted.test(full.line())).toList(),
@@ -125,7 +133,7 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
                         .toList());
     }
 
-    /** The files of some timelines. Those of earlier releases have the timeline 0. */
+    /** The files whose timeline matches the predicate. Files of earlier releases have the timeline 0. */
     public Catalog timelines(LongPredicate wanted) {
         return new Catalog(
                 fulls.stream().filter(full -> wanted.test(full.timeline())).toList(),
@@ -134,14 +142,14 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
                         .toList());
     }
 
-    /** The files with some paths. */
+    /** The files whose path matches the predicate. */
     public Catalog among(Predicate<Path> wanted) {
         return new Catalog(
                 fulls.stream().filter(full -> wanted.test(full.file())).toList(),
                 segments.stream().filter(segment -> wanted.test(segment.file())).toList());
     }
 
-    /** The files of these timelines, as far as they do not exceed their ends. */
+    /** The files of these timelines, up to the given end of each. A segment that may cross the end is limited to it. */
     Catalog upTo(Map<Long, Position> ends) {
         Catalog named = timelines(ends::containsKey);
         return new Catalog(
@@ -202,7 +210,7 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
                 segments.isEmpty() ? 0 : segments.get(segments.size() - 1).after());
     }
 
-    /** Whether a full backup of the segment's line is present. Without one, a segment is of no use. */
+    /** Whether the catalog has a full backup of the segment's line. A segment cannot be restored without one. */
     public boolean hasFullFor(Segment segment) {
         return fulls.stream().anyMatch(full -> full.line().equals(OptionalLong.of(segment.line())));
     }

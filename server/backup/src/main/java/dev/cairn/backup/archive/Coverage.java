@@ -17,10 +17,10 @@ import java.util.Map;
  * @param damage the damaged segments, each with its reason
  */
 public record Coverage(List<Range> ranges, List<String> damage) {
-    /** Every revision from the first to the last. The times are those of the leader's clock. */
+    /** All revisions from the first to the last can be restored. The times are by the clock of the writer. */
     public record Range(long first, Instant from, long last, Instant until) {}
 
-    /** Releases what a {@link PointInTime.Fetcher} has made. */
+    /** Frees the local copy of a file that a {@link PointInTime.Fetcher} has downloaded. */
     @FunctionalInterface
     public interface Releaser {
         void release(Path file) throws IOException;

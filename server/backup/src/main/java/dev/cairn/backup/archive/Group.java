@@ -7,13 +7,15 @@ import java.util.List;
 /**
  * Revisions that were archived together. Immutable.
  *
- * @param time milliseconds since 1970 by the leader's clock. Everything in this group and in earlier ones was committed
+ * @param time milliseconds since 1970 by the writer's clock. Everything in this group and in earlier ones was committed
  *     by then.
- * @param complete all revisions up to this one are complete with this group. Later rows belong to a revision that
- *     continues in the next group.
- * @param rows in the order of revisions; empty if the group only records that nothing was written until its time
+ * @param complete this group and earlier ones have all rows up to and including this revision. Any later rows belong to
+ *     one revision that continues in the next group.
+ * @param rows in the order of revisions; empty if the group only records settings, or that nothing was written until
+ *     its time
  * @param leases the lease table's rows for the leases of these keys, at the time of archiving
- * @param settings those that have changed, oldest first; in the first group of a segment also the present ones
+ * @param settings the settings after each change, oldest first. The first group of a segment also has the settings that
+ *     applied when the segment began.
  */
 public record Group(
         long time, long complete, List<RevisionTail.Row> rows, List<LeaseRow> leases, List<ArchivedSettings> settings) {

@@ -21,8 +21,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The tree of timelines in some backup directories, and its branches. Members and restores decide by this one class
- * which files belong to a cluster. Confined to one thread; it reads only the last segments of each timeline.
+ * Builds the tree of timelines in some backup directories, and finds its branches. Members and restores both use this
+ * class to decide which files belong to a cluster. Confined to one thread. It reads only the last segment of each
+ * writer.
  *
  * <pre>
  * revision   1      40      55      70
@@ -32,12 +33,14 @@ import java.util.stream.Collectors;
  * </pre>
  *
  * <p>The markers say that B and X each descend from A at revision 40, and C from B. So there are two branches, C and X,
- * which share the files of A. Had production stayed in A, there would be two branches as well: A has files beyond
- * revision 40, which X does not continue. An idle A has no such files, so its member writes a {@link Marker.Conflict}.
+ * which share the files of A. If production had stayed in A, there would also be two branches, because A would have
+ * files beyond revision 40, which X does not continue. If production had stayed in A and written nothing, X would look
+ * like its successor. For that case, the writer of A records a {@link Marker.Conflict} when it sees X.
  *
- * <p><b>Files of earlier releases</b> name no timeline. Those of one directory count as one ancestor of the cluster
- * that went on there, or in a directory with a {@link Link} to it, if none of them is newer than the first full backup
- * of that cluster. Otherwise they are a branch of their own.
+ * <p><b>Files of earlier releases</b> name no timeline, so all such files in one directory are treated as one unit. The
+ * unit is an ancestor of a cluster that later wrote to the same directory, or to a directory with a {@link Link} to it,
+ * provided that none of its files is newer than the first full backup of that cluster. Otherwise the unit is a branch
+ * of its own.
  */
 public final class History {
     /** By how much the clocks of two members may differ during an upgrade. */
@@ -51,7 +54,7 @@ public final class History {
     /** How far the files of each timeline reach. A timeline that has only a marker is at {@link Position#ZERO}. */
     private final Map<Long, Position> contents = new TreeMap<>(Long::compareUnsigned);
 
-    /** When the last segments of earlier releases were last written. */
+    /** The time of the last record in each writer's last segment, for the files of earlier releases. */
     private final Map<Path, Instant> earlierEnds = new HashMap<>();
 
     public History(List<Inventory> directories, SegmentEnds ends) throws IOException {
@@ -88,7 +91,10 @@ public final class History {
         return markers.contains(new Marker.Conflict(timeline, timeline));
     }
 
-    /** Whether a marker says that the branch does not continue the timeline, although it descends from it. */
+    /**
+     * Whether a conflict marker shows that the branch is a clone: it descends from the timeline, but the timeline went
+     * on.
+     */
     public boolean isInConflict(long timeline, Branch branch) {
         return markers.stream()
                 .anyMatch(marker -> marker instanceof Marker.Conflict conflict
@@ -97,7 +103,10 @@ public final class History {
                         && branch.contains(conflict.other()));
     }
 
-    /** The pairs of lines that an earlier release saw two clusters write, as far as both still have a full backup. */
+    /**
+     * The conflict markers that earlier releases wrote when two clusters each wrote a line to one place. A marker
+     * counts only while both of its lines still have a full backup in the catalog.
+     */
     public List<Marker.Conflict> lineConflicts(Catalog among) {
         Set<OptionalLong> lines = among.timelines(timeline -> timeline == 0).fulls().stream()
                 .map(Full::line)
@@ -115,7 +124,8 @@ public final class History {
         Set<Long> parents = new HashSet<>();
         edgesByChild.values().forEach(edges -> edges.forEach(edge -> parents.add(edge.parent())));
         List<Branch> found = new ArrayList<>();
-        // Descendants come before their ancestors, so that a timeline is asked for after all that may continue it.
+        // Visit descendants before their ancestors. A timeline is a branch of its own only if no branch continues it,
+        // so all branches that might continue it must have been found first.
         List<Long> timelines = new ArrayList<>(contents.keySet());
         timelines.sort(Comparator.<Long, Boolean>comparing(parents::contains)
                 .thenComparing(this::firstIndex, Comparator.reverseOrder()));
@@ -161,7 +171,8 @@ public final class History {
                     if (!ends.containsKey(edge.parent())) {
                         left.add(edge.parent());
                     }
-                    // A member may know only a part of a term, so the highest end is the true one.
+                    // Markers can disagree about the end, because a member may have seen only a part of the parent's
+                    // term. The highest end is the true one.
                     ends.merge(edge.parent(), edge.end(), Position::max);
                 }
             }
@@ -175,9 +186,9 @@ public final class History {
     }
 
     /**
-     * Completes a branch with the files of earlier releases that precede it.
+     * Builds a branch from its own files and the files of earlier releases that precede them.
      *
-     * @param used the directories that have its own files, the last one first
+     * @param used the directories that contain the branch's own files, beginning with the one that was used last
      */
     private Branch withEarlier(long id, Catalog own, Map<Long, Position> ends, List<Inventory> used) {
         Catalog all = own;

@@ -5,14 +5,14 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 
-/** What the file names in the directory of one founding tell, on a disk or in a bucket. Immutable. */
+/** The files in the directory of one founding, on a disk or in a bucket, as their names describe them. Immutable. */
 public record Inventory(BackupDirectory directory, Catalog files, Set<Marker> markers, Set<Link> links) {
     public Inventory {
         markers = Set.copyOf(markers);
         links = Set.copyOf(links);
     }
 
-    /** The same directory after these markers were written. */
+    /** Returns the inventory as it would be with these markers added. */
     public Inventory with(Collection<? extends Marker> more) {
         Set<Marker> all = new HashSet<>(markers);
         all.addAll(more);

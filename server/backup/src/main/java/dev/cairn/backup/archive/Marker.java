@@ -7,15 +7,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fact about timelines, stored as the name of an empty file among the segments. A listing shows it, so members need
- * no permission to read a bucket. Immutable.
+ * A fact about timelines, stored as the name of an empty file among the segments. Members can therefore learn it by
+ * listing a bucket, and need no permission to read objects. Immutable.
  */
 public sealed interface Marker {
     /** The file name. */
     String name();
 
     /**
-     * A timeline descends from another, with which it shares everything up to the end.
+     * The timeline descends from the parent, and shares the parent's history up to {@code end}.
      *
      * @param parent 0 if no ancestor is known
      */
@@ -30,9 +30,9 @@ public sealed interface Marker {
     }
 
     /**
-     * The cluster of a timeline was still running after the other timeline had begun, so the other one is that of a
-     * clone. If both are equal, two copies of a running process have written the timeline. Earlier releases name two
-     * lines that were written at the same time.
+     * The cluster that writes {@code timeline} was still running after {@code other} had begun, so {@code other}
+     * belongs to a clone. If the two IDs are equal, two copies of a running process have written that timeline. In a
+     * marker of an earlier release, the IDs are those of two lines that were written at the same time.
      */
     record Conflict(long timeline, long other) implements Marker {
         private static final Pattern NAME = Pattern.compile("conflict-([0-9a-f]{16})-([0-9a-f]{16})");
@@ -43,7 +43,7 @@ public sealed interface Marker {
         }
     }
 
-    /** The operator has chosen another branch than the one that ends with this timeline. */
+    /** The operator has abandoned the branch that ends with this timeline, by choosing another branch. */
     record Abandoned(long timeline) implements Marker {
         private static final Pattern NAME = Pattern.compile("abandoned-([0-9a-f]{16})");
 
@@ -53,7 +53,7 @@ public sealed interface Marker {
         }
     }
 
-    /** Returns null for any other name. */
+    /** Parses a file name. Returns null if it is not the name of a marker. */
     static @Nullable Marker parse(String name) {
         Matcher edge = Edge.NAME.matcher(name);
         if (edge.matches()) {

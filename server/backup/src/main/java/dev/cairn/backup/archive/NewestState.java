@@ -9,29 +9,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the backups of a branch reach, in any line that has a full backup. Immutable.
+ * The newest state that the backups of a branch contain. Lines without a full backup do not count. Immutable.
  *
- * @param index the log entry of the newest users, roles and quotas that are archived with that revision
- * @param time the last date at which the cluster is known to have run
- * @param flaw damage behind which a newer state may be lost
+ * @param index the log index of the newest settings that are archived with that revision
+ * @param time the last time at which the cluster is known to have run
+ * @param flaw damage that may hide a still newer state; null if there is none
  */
 public record NewestState(
         long revision, long index, Instant time, @Nullable ArchiveException flaw) {
     public static final NewestState NONE = new NewestState(0, 0, Instant.MIN, null);
 
-    /** What the names tell of a catalog that is not empty. */
+    /** Estimates the newest state from the file names alone. The catalog must not be empty. */
     public static NewestState named(Catalog catalog) {
         // The time of a full backup is rounded up.
         return new NewestState(catalog.highestRevision(), 0, catalog.newest().minusSeconds(1), null);
     }
 
     /**
-     * Reads the last segment of each member in each line, because names do not tell where a segment ends. The catalog
-     * must have a full backup.
+     * Finds the newest state by reading the last segment of each writer, because the name of a local segment does not
+     * say where it ends. The catalog must have a full backup.
      */
     public static NewestState find(Catalog catalog, PointInTime.Fetcher fetcher) throws IOException {
         Full newest = catalog.fulls().get(catalog.fulls().size() - 1);
-        // Of the files that name a timeline, only those after the newest full backup can reach further.
+        // A segment that names a timeline can have a newer state only if it continues the newest full backup.
         Set<Segment> continuing = Set.copyOf(catalog.continuing(newest));
         List<Segment> usable = catalog.segments().stream()
                 .filter(segment -> segment.timeline() == 0 ? catalog.hasFullFor(segment) : continuing.contains(segment))
@@ -64,7 +64,8 @@ public record NewestState(
                 index = reach > revision ? settings : Math.max(index, settings);
                 revision = reach;
             }
-            // Damage in what a member wrote long ago must not block every restore.
+            // Only damage in the newest segment counts, by time or by revision. Otherwise, a damaged segment that a
+            // former writer left long ago would block every restore of the newest state.
             if (damage != null && (segment.created() == createdLast || segment.equals(usable.get(usable.size() - 1)))) {
                 flaw = damage;
             }

@@ -49,7 +49,10 @@ public final class PointInTime {
     /** The TTL of a lease that ended before it could be archived. */
     public static final long UNKNOWN_LEASE_SECONDS = 60;
 
-    /** An archive that works writes a record every ten seconds, even if nothing changes. */
+    /**
+     * A working archive writes a record every ten seconds, even if nothing changes. A longer silence than this means
+     * that the archive or the cluster had stopped.
+     */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(15);
 
     private static final String KEY = "key";
@@ -102,7 +105,7 @@ public final class PointInTime {
         }
     }
 
-    /** When the store is last known to have had this state, by the leader's clock. */
+    /** The last time at which the store is known to have had this state, by the writer's clock. */
     public Instant time() {
         return time;
     }
@@ -112,7 +115,7 @@ public final class PointInTime {
         return List.copyOf(notes);
     }
 
-    /** The damaged files that were passed over, each with its reason. */
+    /** The damaged full backups that the search skipped, each with its reason. */
     public List<String> damage() {
         return List.copyOf(damage);
     }
@@ -142,13 +145,14 @@ public final class PointInTime {
     }
 
     /**
-     * Finds the backup and segments for the target, starting from the newest possible full backup. If that is damaged,
-     * or the archive after it does not reach the target, older backups are tried.
+     * Finds the full backup and the segments that restore the target. The search starts with the newest full backup
+     * before the target. If that backup is damaged, or the archive after it does not reach the target, older ones are
+     * tried.
      *
      * @param place where the files are, for messages
      * @param fetcher is asked only for the files that are read
      * @param withoutHash whether to skip the checksum of the full backup
-     * @throws ArchiveException when the target cannot be restored, with the reason for the newest full backup before it
+     * @throws ArchiveException when the target cannot be restored. The message says why the first attempt failed.
      */
     public static PointInTime find(
             Path place, Catalog catalog, Fetcher fetcher, Target target, boolean withoutHash, WorkProgress progress)
@@ -184,7 +188,7 @@ public final class PointInTime {
                 if (reason == null) {
                     reason = e;
                 } else if (damage.contains(reason.getMessage())) {
-                    // The operator needs to know what is left.
+                    // The first backup was damaged. Also tell the operator why the older one did not help.
                     reason = new ArchiveException(reason.getMessage() + "; " + e.getMessage());
                 } else {
                     reason.addSuppressed(e);
@@ -198,7 +202,15 @@ public final class PointInTime {
                         + " at revision " + first.revision() + "; earlier states cannot be restored");
     }
 
-    /** Settings change without a revision, so only the log entry or the archive shows that they are the same. */
+    /**
+     * Whether this result may have older settings than a damaged full backup of the same revision.
+     *
+     * <p>Settings change without a new revision. For example, a backup is taken at revision 50 and log index 200, a
+     * user is deleted, and a second backup is taken at revision 50 and index 201. If the second backup is damaged, the
+     * first one restores the right revision, but brings the user back. The settings are known to be current only if
+     * their index is at least that of the damaged backup, or if the archive records settings and reaches that backup's
+     * time.
+     */
     private boolean mayLackSettingsOf(Full later) {
         long index = settings == null ? full.index() : settings.index();
         boolean archived = hasSettings && !time.plusSeconds(1).isBefore(later.time());
@@ -211,7 +223,7 @@ public final class PointInTime {
         try {
             DatabaseFile.open(full.file(), withoutHash, progress).close();
         } catch (FileSystemException e) {
-            // It says nothing about the content, and another member may be able to read the file.
+            // An error of the file system is not damage. Another member may be able to read the file.
             throw e;
         } catch (IOException e) {
             throw new ArchiveException(full.file() + " is unusable: " + e.getMessage());
@@ -225,7 +237,7 @@ public final class PointInTime {
         if (target instanceof Target.AtRevision at) {
             fulls.removeIf(full -> full.revision() > at.revision());
         } else if (target instanceof Target.AtTime at) {
-            // Another line is no alternative: it may lack revisions that were written by then.
+            // Do not fall back to another line, which may lack revisions that were written before the target time.
             Optional<OptionalLong> line = catalog.startFor(at.time()).map(Full::line);
             fulls.removeIf(full -> full.time().isAfter(at.time()) || !line.equals(Optional.of(full.line())));
         }
@@ -267,7 +279,9 @@ public final class PointInTime {
         /** Hashes of the rows that a later segment may repeat. */
         private final NavigableMap<Revision, Integer> repeatable = new TreeMap<>();
 
-        /** When the revisions of each segment's first group after a target time were archived. */
+        /**
+         * For a target time: when the first revisions after that time were archived, from one group of each segment.
+         */
         private final NavigableMap<Long, Instant> later = new TreeMap<>();
 
         private long reached;
@@ -288,8 +302,9 @@ public final class PointInTime {
             int read = 0;
             for (Segment segment : segments) {
                 progress.at("reading the archive", read++, segments.size());
-                // A segment that starts after a gap is useless. For a target time, all that began before it are read: a
-                // member that was no longer the leader may have recorded that nothing was written.
+                // Skip a segment that starts after a gap. For a target time, read every segment that was created before
+                // that time, even if the time seems to be reached: a deposed leader may have recorded that nothing was
+                // written while its successor archived new revisions.
                 boolean enough = target instanceof Target.AtTime at
                         && isThere(target)
                         && Instant.ofEpochMilli(segment.created()).isAfter(at.time());
@@ -317,7 +332,11 @@ public final class PointInTime {
             return new PointInTime(this);
         }
 
-        /** A later date with a lower revision means a wrong clock, or a store that was put back to an earlier state. */
+        /**
+         * Refuses to restore the newest state if a full backup of another line has a later time but a lower revision.
+         * Either a clock was wrong or the store was put back to an earlier state, so it is unclear which state is the
+         * newest.
+         */
         private void refuseIfStoreWentBack(Instant now) throws ArchiveException {
             Instant end = lastTime == null || lastTime.isBefore(full.time()) ? full.time() : lastTime;
             for (Full other : catalog.fulls()) {
@@ -342,12 +361,16 @@ public final class PointInTime {
             return reached >= newest.revision() && index() >= newest.index() && newest.flaw() == null;
         }
 
-        /** The log entry whose settings have been reached. */
+        /** The log index of the newest settings that the search has found so far. */
         private long index() {
             return settings == null ? full.index() : settings.index();
         }
 
-        /** @param nextAfter the next segment begins after this revision */
+        /**
+         * Advances the search through one segment, as far as the target allows.
+         *
+         * @param nextAfter the next segment begins after this revision
+         */
         private void take(Segment segment, Target target, long nextAfter) throws IOException {
             long before = reached;
             try (SegmentReader reader = SegmentReader.open(segment)) {
@@ -355,8 +378,8 @@ public final class PointInTime {
                 for (Group group = reader.next(); group != null && header != null; group = reader.next()) {
                     Instant time = Instant.ofEpochMilli(group.time());
                     if (target instanceof Target.AtTime at && time.isAfter(at.time())) {
-                        // Because the segment continues the revisions reached so far, this group shows that none before
-                        // its time is missing.
+                        // This group is after the target time, and the segment continues the revisions reached so far.
+                        // So nothing that was archived before the target time is missing.
                         seenUntil = time;
                         group.rows()
                                 .forEach(row -> later.putIfAbsent(row.revision().main(), time));
@@ -378,7 +401,7 @@ public final class PointInTime {
                             settings = each.settings();
                         }
                     }
-                    // Settings may change until the next revision is written.
+                    // Read on until the next revision appears, because the settings can change until then.
                     if (target instanceof Target.AtRevision at && group.complete() > at.revision()) {
                         break;
                     }
@@ -395,7 +418,10 @@ public final class PointInTime {
             }
         }
 
-        /** Two histories in one timeline, as after a running machine was cloned, must not be mixed. */
+        /**
+         * Checks that overlapping segments have the same rows. They can differ within one timeline, for example after a
+         * running machine was cloned, and a restore must not mix the two histories.
+         */
         private void compare(Segment segment, Group group, long upTo, long nextAfter) throws ArchiveException {
             for (RevisionTail.Row row : group.rows()) {
                 long main = row.revision().main();
@@ -461,7 +487,7 @@ public final class PointInTime {
         private @Nullable String open;
         private final Set<String> seen = new HashSet<>();
 
-        /** The table of the current bucket, if the archive has its settings. */
+        /** The table of the current bucket if archived settings replace its rows; otherwise null. */
         private @Nullable Table replaced;
 
         /** The pairs to merge into the current bucket. */
@@ -503,7 +529,7 @@ public final class PointInTime {
                 byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(id).array();
                 all.put(key, leases.getOrDefault(key, unknown(id)));
             }
-            // The full backup has the lease as it was granted. Archived rows add nothing to it.
+            // If the full backup has the lease, keep its row. The archived row would add nothing to it.
             return new AddedPairs(all, Preference.PRESENT, out);
         }
 
@@ -567,7 +593,10 @@ public final class PointInTime {
             }
         }
 
-        /** Earlier releases could begin a segment within a revision. Its first rows then end the previous segment. */
+        /**
+         * Copies the first rows of a revision from the end of the previous segment. This is needed because earlier
+         * releases could begin a segment in the middle of a revision.
+         */
         private void copyBeginning(Revision rest, Segment segment, @Nullable Segment previous) throws IOException {
             long copied = 0;
             if (previous != null) {

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out where segments end: from the name of an uploaded one, and otherwise from the file. Thread-safe. It
- * remembers one result for each file until {@link #retain} drops it.
+ * Finds where segments end. The name of an uploaded segment includes its end; other segments are read. Thread-safe. One
+ * result is cached for each file, until the file's size changes or {@link #retain} drops it.
  */
 public final class SegmentEnds {
     private record Measured(long bytes, Checked result) {}
@@ -24,20 +24,23 @@ public final class SegmentEnds {
     /**
      * The result of reading a whole segment.
      *
-     * @param end of the sound part
-     * @param time of the last sound group
+     * @param end where the sound part ends
+     * @param time the time of the last sound group
      * @param damage null if the segment is sound, or only cut off by a crash
      */
     public record Checked(
             Position end, Instant time, @Nullable ArchiveException damage) {}
 
-    /** Skips most of the content, so it may overlook damage. The index is that of the last settings, or 0. */
+    /**
+     * Returns where the segment ends. The index is that of its last settings, or 0. This skips most of the content, so
+     * it may overlook damage.
+     */
     public Position of(Segment segment) throws IOException {
         Position named = segment.end();
         return named == null ? skim(segment).end() : named;
     }
 
-    /** When the segment was last written; its creation if the file is not here. */
+    /** When the segment was last written. If there is no local file, returns when the segment was created. */
     public Instant timeOf(Segment segment) throws IOException {
         return skim(segment).time();
     }
@@ -58,7 +61,10 @@ public final class SegmentEnds {
         }
     }
 
-    /** Reads a whole segment and compares its checksums. Later calls of {@link #of} know of the damage. */
+    /**
+     * Reads a whole segment and verifies its checksums. If it is damaged, later calls of {@link #of} return the end of
+     * the sound part.
+     */
     public Checked check(Segment segment) throws IOException {
         long bytes = Files.size(segment.file());
         Checked checked = read(segment, 0);
@@ -83,7 +89,7 @@ public final class SegmentEnds {
         }
     }
 
-    /** Forgets all other segments. */
+    /** Drops the cached results of all segments except these. */
     public void retain(List<Segment> present) {
         known.keySet().retainAll(present.stream().map(Segment::file).collect(Collectors.toSet()));
     }

@@ -65,9 +65,10 @@ public final class SegmentReader implements AutoCloseable {
     }
 
     /**
-     * Opens a segment to read only the headers of most groups. This is fast, but overlooks damage in their content.
+     * Opens a segment so that only the headers of the early groups are read. This is fast, but overlooks damage in
+     * their bodies.
      *
-     * @param bodiesFrom the groups that complete this revision or a later one are read as a whole
+     * @param bodiesFrom the body of a group is read only if the group completes this revision or a later one
      */
     static SegmentReader skimming(BackupDirectory.Segment segment, long bodiesFrom) throws IOException {
         FileChannel channel = FileChannel.open(segment.file(), StandardOpenOption.READ);

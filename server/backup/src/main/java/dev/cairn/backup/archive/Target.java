@@ -14,15 +14,15 @@ public sealed interface Target {
     }
 
     /**
-     * The state of the store at this time, according to the archive: nothing that was written later, and everything
-     * that was certainly written by then.
+     * The state of the store at this time, according to the archive. It includes everything that was archived by then,
+     * and nothing that was written later.
      */
     record AtTime(Instant time) implements Target {}
 
     /**
      * The newest state that the backups hold.
      *
-     * @param now backups with a later date were dated by a wrong clock
+     * @param now the current time. A backup with a later time is assumed to come from a wrong clock.
      */
     record Latest(Instant now) implements Target {}
 }

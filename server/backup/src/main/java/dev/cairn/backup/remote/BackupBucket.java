@@ -42,13 +42,13 @@ public final class BackupBucket {
     /**
      * The objects of one founding.
      *
-     * @param all encrypted or not
-     * @param bytes the sizes of the usable objects, which are the encrypted ones if there is a key, and otherwise the
-     *     plain ones
+     * @param all all objects, whether encrypted or not
+     * @param bytes the size of each usable object. With a key, the encrypted objects are usable; without one, the
+     *     unencrypted objects are.
      * @param other the full backups and segments that are not usable
      */
     public record Listing(Inventory all, Map<Path, Long> bytes, Set<Path> other) {
-        /** The usable ones of these files. */
+        /** Returns those of the given files that have a usable object. */
         public Catalog usable(Catalog files) {
             return files.among(bytes::containsKey);
         }
@@ -76,7 +76,7 @@ public final class BackupBucket {
                 .orElseThrow(() -> new IOException("the embedded server has no S3 client; use bin/etcd"));
     }
 
-    /** The refusal of objects that are encrypted although there is no key, or the reverse. */
+    /** The error for objects that are encrypted although no key was given, or unencrypted although one was. */
     ArchiveException wrongForm(String subject) {
         return new ArchiveException(subject
                 + (encrypts()
@@ -97,7 +97,7 @@ public final class BackupBucket {
         return encryption == null ? "" : encryption.keyId();
     }
 
-    /** The same bucket, one level higher. */
+    /** The same bucket, with the last part of the prefix removed. */
     BackupBucket parent() {
         return new BackupBucket(bucket, url.parent(), encryption);
     }
@@ -112,7 +112,7 @@ public final class BackupBucket {
                 .toList();
     }
 
-    /** Lists the directories of foundings with these names beside a directory. */
+    /** Lists the directories of foundings below the prefix whose names match the predicate. */
     public List<Inventory> siblings(BackupDirectory directory, Predicate<String> names) throws IOException {
         List<Inventory> found = new ArrayList<>();
         for (String name : foundings()) {
@@ -137,7 +137,8 @@ public final class BackupBucket {
     /**
      * Lists the directory of a founding.
      *
-     * @param fullsWithArchive segments are listed from the oldest of this many newest full backups on; 0 for all
+     * @param fullsWithArchive limits the listing of segments. With 3, for example, it starts at the revision of the
+     *     third newest full backup. With 0, all segments are listed.
      */
     public Listing list(BackupDirectory directory, int fullsWithArchive) throws IOException {
         Map<Path, Long> usable = new HashMap<>();
@@ -197,7 +198,7 @@ public final class BackupBucket {
                 if (copy(in, out, bytes, read) < bytes) {
                     throw new EOFException(file + " became shorter during its upload");
                 }
-                // Not after a failure, because closing marks an encrypted content as complete.
+                // Close the stream only on success, because closing marks the encrypted content as complete.
                 out.close();
             });
         }
@@ -232,7 +233,11 @@ public final class BackupBucket {
         return done;
     }
 
-    /** Removes the object of a file, one of {@link Listing#bytes} or one of {@link Listing#other}. */
+    /**
+     * Removes the object of a file.
+     *
+     * @param usable true for an object in {@link Listing#bytes}, false for one in {@link Listing#other}
+     */
     public void delete(BackupDirectory directory, Path file, boolean usable) throws IOException {
         bucket.delete(key(directory.relative(file), usable == encrypts()));
     }

@@ -20,12 +20,15 @@ import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backups at the place that an operator names, in a directory or a bucket: all foundings there, those with one
- * cluster ID, or one of them. Messages name files by that place. Confined to one thread.
+ * The backups at the <i>place</i> that an operator names, in a directory or a bucket. {@code BACKUPS} selects all
+ * foundings, {@code BACKUPS/CLUSTER} those with one cluster ID, and {@code BACKUPS/CLUSTER-FOUNDING} a single one.
+ * Messages name files by their path at that place, not by that of a download. Confined to one thread.
  */
 public final class BackupSource {
 
-    /** After a cluster ID, this selects only the directory of earlier releases. No founding has this ID. */
+    /**
+     * Appended to a cluster ID, this suffix selects only the directory of earlier releases. No founding has the ID 0.
+     */
     private static final String NO_FOUNDING = '-' + BackupDirectory.hex(0);
 
     private final BackupBucket top;
@@ -35,25 +38,25 @@ public final class BackupSource {
     /** The directory in which the files can be read as they are; null if they must be downloaded or decrypted. */
     private final @Nullable Path local;
 
-    /** The directory below the top that was named; null if the top itself was. */
+    /** The subdirectory that the operator named; null if the operator named the whole backup directory or prefix. */
     private final @Nullable String named;
 
     /**
-     * The way to a point in time.
+     * A point in time that was found in the backups.
      *
-     * @param fullBackup where the full backup is
-     * @param origin the earliest directory of the cluster that is known, for the link of a restored one
+     * @param fullBackup the location of the full backup, for messages
+     * @param origin the earliest known directory of the cluster. The restored cluster gets a link to it.
      * @param notes sentences for the operator
      */
     public record Found(PointInTime way, Branch branch, String fullBackup, String origin, List<String> notes) {}
 
     /**
-     * How far some clusters have got, by the names of their files.
+     * The highest revision and the latest time that the file names of some clusters show.
      *
-     * @param newest the date of the newest backup or link; {@link Instant#MIN} if there is none
+     * @param newest the time of the newest backup or link; {@link Instant#MIN} if there is none
      */
     public record Reach(long highestRevision, Instant newest) {
-        /** A restored cluster writes its link at once, but its first backup may take long or fail. */
+        /** Links count too. A restored cluster writes its link at once, but its first backup may take long or fail. */
         static Reach of(List<Inventory> foundings) {
             Catalog files = foundings.stream().map(Inventory::files).reduce(Catalog.EMPTY, Catalog::and);
             List<Link> links = foundings.stream()
@@ -98,7 +101,7 @@ public final class BackupSource {
                 top.equals(absolute) ? null : String.valueOf(absolute.getFileName()));
     }
 
-    /** Whether the path selects backups in its parent, even if no directory has this name. */
+    /** Whether the path does not exist, but ends with a cluster ID that selects backups in its parent directory. */
     public static boolean isSelector(Path path) {
         String name = String.valueOf(path.getFileName());
         return !Files.exists(path) && BackupDirectory.isUnlabelled(name.replaceFirst(NO_FOUNDING + "$", ""));
@@ -137,7 +140,10 @@ public final class BackupSource {
         return new Selection(this, new Downloads(top, found, local == null, progress), root, progress);
     }
 
-    /** The reach of all foundings, also beside the selected ones. Any of their clusters may have served clients. */
+    /**
+     * The reach of all foundings, including those that the place does not select. Clients may have seen the revisions
+     * of any of them.
+     */
     public Reach known() throws IOException {
         try {
             List<Inventory> all = new ArrayList<>();
@@ -154,7 +160,7 @@ public final class BackupSource {
         }
     }
 
-    /** Warns if the operator has named one directory, and a cluster beside it has gone further. */
+    /** Returns a warning if the operator has named one directory, but another directory has newer backups. */
     List<String> notesOnOthers(List<Inventory> selected) {
         if (named == null) {
             return List.of();
@@ -176,12 +182,12 @@ public final class BackupSource {
         return place;
     }
 
-    /** The place of the backup directory or the prefix. */
+    /** The whole backup directory or prefix, even if the operator has named only a part of it. */
     String topPlace() {
         return topPlace;
     }
 
-    /** The argument that selects only this directory. */
+    /** The command-line argument that selects only this directory. */
     String placeOf(String directory) {
         return topPlace + '/' + directory + (BackupDirectory.isUnlabelled(directory) ? NO_FOUNDING : "");
     }

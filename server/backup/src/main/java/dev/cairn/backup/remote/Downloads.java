@@ -44,10 +44,12 @@ final class Downloads implements PointInTime.Fetcher {
     }
 
     /**
-     * Those of the files that can be read with the key, or without one.
+     * Returns those of the files that are usable: the encrypted ones if there is a key, and otherwise the unencrypted
+     * ones.
      *
      * @param toNewest whether the result must include the newest state
      * @param place where the files are, for messages
+     * @throws ArchiveException when no full backup is usable, or the newest state is wanted and is not usable
      */
     Catalog usable(Catalog files, boolean toNewest, String place) throws ArchiveException {
         Catalog usable = files.among(file -> listingOf(file) != null);

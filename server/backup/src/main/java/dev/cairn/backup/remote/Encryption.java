@@ -26,7 +26,7 @@ public interface Encryption {
      */
     InputStream decrypt(InputStream from, String name) throws IOException;
 
-    /** The name that an object claims to have, which {@link #decrypt} checks; null if it does not tell. */
+    /** The name that is stored in an object; null if it stores none. Only {@link #decrypt} authenticates the name. */
     @Nullable
     String nameOf(InputStream from) throws IOException;
 }

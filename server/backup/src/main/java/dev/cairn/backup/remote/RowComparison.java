@@ -19,13 +19,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Compares a restored point with the archive of an earlier release, whose files do not name a cluster. Stateless. */
+/**
+ * Checks whether a point in time continues the archive of an earlier release. Those archives name no founding, so only
+ * their content can show whether the same cluster wrote them. Stateless.
+ */
 final class RowComparison {
     private static final int ROWS_MAX = 256;
 
     private RowComparison() {}
 
-    /** Whether the point has no other content than the archive in the last rows that both of them have. */
+    /**
+     * Compares the archive's last rows, at most {@link #ROWS_MAX}, with the point in time. Returns false only if both
+     * have a row of the same revision and the rows differ.
+     */
     static boolean agrees(Catalog archive, PointInTime way, PointInTime.Fetcher fetcher, WorkProgress progress)
             throws IOException {
         List<Segment> before = archive.segments().stream()

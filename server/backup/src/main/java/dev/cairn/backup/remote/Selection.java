@@ -31,8 +31,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The backups that a {@link BackupSource} had when it was opened, as branches. It never chooses between two branches
- * that differ in what is asked for: it lists them, and the operator names one. Confined to one thread.
+ * The branches that a {@link BackupSource} had when it was opened. If the requested point could be on more than one
+ * branch, this class does not choose: it lists the branches, and the operator names one. Confined to one thread.
  */
 public final class Selection {
     private static final Duration CLOCK_SKEW = Duration.ofSeconds(5);
@@ -61,7 +61,7 @@ public final class Selection {
         return branches;
     }
 
-    /** The directory that the cluster of a branch used last, as an argument. */
+    /** The command-line argument that selects the directory which the branch's cluster used last. */
     public String placeOf(Branch branch) {
         return source.placeOf(branch.directory());
     }
@@ -72,12 +72,15 @@ public final class Selection {
                 downloads.usable(branch.files(), true, placeOf(branch)), downloads, file -> downloads.release());
     }
 
-    /** Replaces the paths of downloads in a message by their origins. */
+    /** Replaces the paths of downloaded files in a message with the places that they were downloaded from. */
     public String describe(String message) {
         return message.replace(root.toString(), source.topPlace());
     }
 
-    /** The branch that ends with this timeline, or else the only one that contains it or a line of this ID. */
+    /**
+     * The branch that ends with this timeline. If there is none, returns the only branch that contains a timeline or a
+     * line with this ID.
+     */
     public Branch branchOf(long id) throws IOException {
         for (Branch branch : branches) {
             if (branch.id() == id) {
@@ -104,8 +107,9 @@ public final class Selection {
     }
 
     /**
-     * The branches that began before this one's directory, and went on afterwards. A real restore stops the old cluster
-     * first, so this one is probably a rehearsal or a clone.
+     * The branches that began before the given branch and were still written after it had begun. A branch begins with
+     * the first full backup in its last directory. A real restore stops the old cluster first, so if there is such a
+     * branch, the given one is probably a rehearsal or a clone.
      */
     public List<Branch> eldersThatWentOn(Branch branch) throws IOException {
         Instant begun = beginning(branch);
@@ -125,7 +129,7 @@ public final class Selection {
         return elders;
     }
 
-    /** The time of the oldest full backup in the last directory of a branch; the end of time if it has none. */
+    /** The time of the oldest full backup in the last directory of a branch; {@link Instant#MAX} if there is none. */
     private Instant beginning(Branch branch) {
         return branch.files().fulls().stream()
                 .filter(full -> directoryOf(full).directory().name().equals(branch.directory()))
@@ -134,7 +138,7 @@ public final class Selection {
                 .orElse(Instant.MAX);
     }
 
-    /** All directories with files that a branch needs, as arguments; the last one first. */
+    /** The command-line arguments for all directories that a branch needs, beginning with the one that it used last. */
     public List<String> placesOf(Branch branch) {
         Stream<String> used = downloads.directories().stream()
                 .map(Inventory::directory)
@@ -166,10 +170,10 @@ public final class Selection {
     }
 
     /**
-     * Finds the way to a point in time, and makes its files readable. See {@link PointInTime#find}.
+     * Finds the files that restore a point in time, and makes them readable. See {@link PointInTime#find}.
      *
      * @param id the branch that the operator has named, or a line of an earlier release
-     * @throws ArchiveException also when several branches may have the point
+     * @throws ArchiveException when the point cannot be restored, or when several branches may have it
      */
     public Found find(Target target, OptionalLong id, boolean withoutHash) throws IOException {
         if (id.isPresent()) {
@@ -194,7 +198,10 @@ public final class Selection {
         }
     }
 
-    /** All branches agree on the revisions before their fork, so there is nothing to choose. */
+    /**
+     * Finds a point that lies before the fork of these branches, and refuses any other. The branches agree on the
+     * revisions before their fork, so the operator need not choose one.
+     */
     private Found findBeforeFork(List<Branch> live, Target target, boolean withoutHash) throws IOException {
         long fork = Branch.forkRevision(live);
         if (fork > 0
@@ -253,10 +260,14 @@ public final class Selection {
                 .orElseThrow();
     }
 
-    /** The cluster may have gone on after a gap, or in another directory, and taken no full backup there. */
+    /**
+     * Refuses the result if a segment begins after its revision. The cluster then went on after a gap or in another
+     * directory, but has no full backup from which that newer state could be restored.
+     */
     private void refuseIfHidden(Branch branch, Catalog files, PointInTime way) throws ArchiveException {
         for (Segment segment : files.segments()) {
-            // Earlier releases left the beginnings of unused lines beside their full backups.
+            // Earlier releases could leave the first segment of an unused line beside their full backups. Such a
+            // segment does not count.
             boolean unused = segment.timeline() == 0
                     && segment.file()
                             .startsWith(directoryOf(way.full()).directory().path());
@@ -269,7 +280,11 @@ public final class Selection {
         }
     }
 
-    /** The oldest releases gave twins one directory. A cluster that has a link to it may not have written it. */
+    /**
+     * Refuses the result if it contradicts the archive in a directory of an earlier release. The oldest releases named
+     * the directory by the cluster ID alone, so two clusters with the same ID shared it. A link to that directory
+     * therefore does not prove that this cluster wrote its files.
+     */
     private void refuseIfTwin(Inventory home, Catalog files, PointInTime way) throws IOException {
         for (Inventory other : downloads.directories()) {
             Path path = other.directory().path();
@@ -319,7 +334,8 @@ public final class Selection {
         String start = "from revision " + first.revision() + " at " + first.time();
         try {
             Catalog usable = downloads.usable(files, true, placeOf(branch));
-            // No date counts as later than this one, so the check for a store that went back is left out.
+            // With Instant.MIN as the current time, every backup seems to come from a wrong clock. That switches off
+            // the check for a store that went back, which a summary does not need.
             PointInTime way =
                     PointInTime.find(root, usable, downloads, new Target.Latest(Instant.MIN), false, progress);
             try (DatabaseFile full = DatabaseFile.open(way.full().file(), true, progress)) {

@@ -24,7 +24,7 @@ public final class SnapshotDownload {
         }
         String name = url.name().substring(0, url.name().lastIndexOf(".db")) + ".db";
         Path file = scratch.resolve("snapshot.db");
-        // Encryption authenticates the name together with that of the founding's directory.
+        // The authenticated name of an object includes the directory of its founding.
         String founding = url.parent().name();
         bucket.parent().parent().download(founding.isEmpty() ? name : founding + '/' + name, file, bytes -> {});
         return file;

@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What scheduled backups need of their member. Its parts are thread-safe.
+ * The parts of a member that scheduled backups use. All of them are thread-safe.
  *
  * @param founding returns the founding ID of the cluster; 0 for none
  * @param directoryId the ID of the data directory

@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/** Tells how much may still be written to a backup directory. Thread-safe; blocks while a file system does. */
+/** Tells how much may still be written to a backup directory. Thread-safe; blocks if the file system hangs. */
 @FunctionalInterface
 public interface BackupRoom {
-    /** For the log, whose segments are allocated ahead and kept for a while. */
+    /** The space that is reserved for the WAL, which allocates segments in advance and keeps old ones for a while. */
     long LOG_BYTES = 512L << 20;
 
     /** The free bytes that backups may use; {@link Long#MAX_VALUE} if that is unknown. */
@@ -25,10 +25,10 @@ public interface BackupRoom {
     }
 
     /**
-     * The room beside a member, which ends when its own disk is full. If backups share that disk, they leave what the
-     * log and the store may still need, up to a quarter of the disk.
+     * The room for backups on a member's machine. A member stops when its own disk is full. So if the backups share
+     * that disk, they leave free what the WAL and the store may still need, but at most a quarter of the disk.
      *
-     * @param memberDirectories those of the store and the log
+     * @param memberDirectories the directories of the store and the WAL
      * @param growth returns by how many bytes the store may still grow
      */
     static BackupRoom beside(List<Path> memberDirectories, LongSupplier growth) {

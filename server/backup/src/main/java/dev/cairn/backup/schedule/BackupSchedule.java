@@ -23,10 +23,10 @@ final class BackupSchedule {
     private long failures;
     private long retryNanos;
 
-    /** The backups at the last look. */
+    /** The backups that were present at the last call of {@link #isDue}. */
     private List<Full> seen = List.of();
 
-    /** When a backup last appeared. */
+    /** When {@link #isDue} last saw a new backup. */
     private long appearedNanos;
 
     BackupSchedule(Duration interval) {
@@ -49,12 +49,12 @@ final class BackupSchedule {
         return !isPausing(nowNanos) && (wanted || isLate(now, nowNanos, present));
     }
 
-    /** Whether the pause after a failure lasts. */
+    /** Whether the pause after a failed attempt is still running. */
     boolean isPausing(long nowNanos) {
         return failures > 0 && nowNanos - retryNanos < 0;
     }
 
-    /** Whether the newest backup is an interval old. */
+    /** Whether the newest backup is at least one interval old, by the wall clock or by the monotonic clock. */
     boolean isLate(Instant now, long nowNanos, List<Full> present) {
         if (Duration.ofNanos(nowNanos - appearedNanos).compareTo(interval) >= 0) {
             return true;

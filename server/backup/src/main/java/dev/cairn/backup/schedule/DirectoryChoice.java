@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the directory of a member's backups: that of its founding. A cluster with members that run etcd may never get
- * a founding ID. The ID of the member's data directory then stands in, which no other cluster has either. One thread
- * calls {@link #update}; any thread reads.
+ * Chooses the directory for a member's backups, which is normally named after the founding ID. A cluster with etcd
+ * members may never get a founding ID. The directory is then named after the ID of the member's data directory, which
+ * is just as unique. One thread calls {@link #update}; any thread reads.
  */
 final class DirectoryChoice implements Supplier<BackupDirectory> {
     /** How long a writer waits for a founding ID. */
@@ -26,7 +26,9 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
     private final LongSupplier founding;
     private final long standIn;
 
-    /** The links that the directory is to have. A member uses few directories, since a founding ID only falls. */
+    /**
+     * The links to write into the directory. The set stays small, because a founding ID changes only to a lower one.
+     */
     private final Set<Link> links = ConcurrentHashMap.newKeySet();
 
     private long followedNanos;
@@ -34,7 +36,8 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
 
     /**
      * @param founding returns the founding ID of the cluster; 0 for none
-     * @param link that of the member's data directory
+     * @param standIn the ID that names the directory if there is no founding ID
+     * @param link the link that is stored in the member's data directory; null if there is none
      */
     DirectoryChoice(Path top, long cluster, LongSupplier founding, long standIn, @Nullable Link link, long nowNanos) {
         if (link != null) {
@@ -48,7 +51,7 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
     }
 
     /**
-     * Returns whether there is a directory. Until then, nothing may be written.
+     * Returns whether a directory has been chosen. Nothing may be written before that.
      *
      * @param hasEtcdPeer whether a member runs etcd, so that waiting for a founding ID is of no use
      */
@@ -71,10 +74,14 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
         return Link.continues(Link.directoryOf(cluster, other));
     }
 
-    /** Records in the directory which others it follows. May block, so not on the thread that calls {@link #update}. */
+    /**
+     * Writes the links to the directories that this one continues. This may block, so do not call it on the thread that
+     * calls {@link #update}.
+     */
     void writeLinks() throws IOException {
         BackupDirectory directory = get();
-        // Only the files of earlier releases need this link. Timelines connect the others.
+        // Link to the directory that was used before there was a founding ID. Only files of earlier releases need this
+        // link; the timelines connect all other files.
         if (id != standIn
                 && Files.isDirectory(BackupDirectory.of(top, cluster, standIn).path())) {
             links.add(linkTo(standIn));

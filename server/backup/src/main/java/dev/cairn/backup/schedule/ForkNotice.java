@@ -8,13 +8,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether one destination has the backups of another cluster too. Logs each change. One thread calls {@link #update};
- * any thread calls the rest.
+ * Tracks whether a destination also has the backups of another cluster, and logs a warning for each new finding. One
+ * thread calls {@link #update}; any thread calls the rest.
  */
 final class ForkNotice {
     private static final Logger LOG = LoggerFactory.getLogger(ForkNotice.class);
 
-    /** Listing the other directories of a bucket costs several requests for each. */
+    /** How often the other directories are listed. In a bucket, each of them costs several requests. */
     private static final long SIBLINGS_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final BackupHost host;
@@ -42,7 +42,8 @@ final class ForkNotice {
             }
             if (now - nextSiblingsNanos >= 0 || !rivals.isEmpty()) {
                 nextSiblingsNanos = now + SIBLINGS_NANOS;
-                // Clusters with different IDs may share a place on purpose, unless one was chosen over the other.
+                // Clusters with different IDs may share a destination on purpose, so look only at directories with this
+                // cluster's ID. If this cluster was abandoned for another one, look at all directories.
                 String cluster =
                         wasAbandoned ? "" : BackupDirectory.hex(host.identity().clusterId());
                 String own = survey.found().directory().name();
@@ -74,7 +75,7 @@ final class ForkNotice {
         text = "";
     }
 
-    /** Empty if there is no fork. */
+    /** Describes the fork; empty if there is none. */
     String text() {
         return text;
     }

@@ -32,7 +32,6 @@ final class FullBackup {
     /**
      * Writes a backup.
      *
-     *
      * @throws IOException when the backup could not be written or did not pass the verification; the file is then
      *     removed
      * @throws CancellationException when the backup has been cancelled
@@ -90,7 +89,7 @@ final class FullBackup {
         public void written(long bytes, long allBytes) {
             rate.took(bytes - before);
             try {
-                // The next piece is no longer than this one.
+                // Require room for the next piece, which is at most as long as this one.
                 host.room().require(directory.path(), Math.min(bytes - before, allBytes - bytes));
             } catch (FileSystemException e) {
                 throw new UncheckedIOException(e);

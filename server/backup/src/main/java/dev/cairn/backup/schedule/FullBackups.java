@@ -42,10 +42,16 @@ final class FullBackups {
     /** The full backups of this cluster at the last survey. */
     private List<Full> present = List.of();
 
-    /** Whether the newest of them does not lead to the present state. */
+    /**
+     * Whether a full backup is needed at once: the last attempt failed, or the newest backup and the archive do not
+     * lead to the present state.
+     */
     private boolean detached;
 
-    /** What the last survey assumed. A change calls for another one. */
+    /**
+     * The directory, the timeline and the archive's count of beginnings at the last survey. If one of them changes, the
+     * directory is surveyed again.
+     */
     private List<Object> surveyed = List.of();
 
     private long nextSurveyNanos;
@@ -74,7 +80,7 @@ final class FullBackups {
     }
 
     /**
-     * Does not throw when the directory has a problem.
+     * Takes a full backup if one is due, and deletes expired files. A problem with the directory is logged, not thrown.
      *
      * @param timeline null if this member writes no backups
      */
@@ -97,7 +103,7 @@ final class FullBackups {
                     tidy(directory, timeline);
                 }
             }
-            // The attempt that failed may only have been a survey.
+            // Clear the failure once no backup is overdue. If only a survey had failed, no new backup would clear it.
             setFailing(failing
                     && (detached
                             || schedule.isLate(
@@ -141,7 +147,7 @@ final class FullBackups {
 
     /** Surveys the directory and deletes what has expired. Returns false if the timeline may have ended. */
     private boolean tidy(BackupDirectory directory, Timeline timeline) throws IOException {
-        // Before the listing, which then has all segments up to this revision.
+        // Read this revision before the listing, so that the listing includes all segments up to it.
         long sealed = archive == null ? 0 : archive.sealedRevision();
         Survey survey = local.survey(directory, timeline.id());
         if (!survey.recordConflicts(host, timeline, directory::mark)) {
@@ -158,13 +164,13 @@ final class FullBackups {
                 || (newest.timeline() != timeline.id() && survey.history().isMixed(newest.timeline()))
                 || survey.current().reach(newest, local.ends(), sealed) < sealed;
         Instant believed = host.clock().instant().plusSeconds(1);
-        // A date in the future would hide that backups have stopped.
+        // Ignore times in the future. In the metric, they would hide that backups have stopped.
         present.stream()
                 .map(Full::time)
                 .filter(time -> !time.isAfter(believed))
                 .max(Instant::compareTo)
                 .ifPresent(time -> metrics.lastSuccessSeconds.set(time.getEpochSecond()));
-        // Before anything is written, because a full volume may have no room even for a marker.
+        // Delete before writing anything, because a full volume may have no room even for a marker.
         deleteExpired(directory, survey);
         survey.addMissing(host.timelines().edgesTo(timeline.id()), directory::mark);
         return true;
@@ -186,15 +192,16 @@ final class FullBackups {
         }
     }
 
-    /** By how much the room in the directory falls short of a full backup. */
+    /** How many more free bytes the directory needs for a full backup; not positive if it has enough. */
     private long missingBytes(BackupDirectory directory) {
-        // Writing a full backup leaves up to half of a small volume free.
+        // Ask for twice the store's size: a full backup can run out of room while half of a small volume is free.
         return 2 * host.store().sizeInUse() - host.room().freeBytes(directory.path());
     }
 
     /**
-     * The last resort for a volume that one full backup and its archive have filled. The archive has stopped long ago,
-     * and its expired end makes way for a backup of the present, provided that this frees enough.
+     * Deletes expired segments, newest first, to make room for a new full backup. This is the last resort when one full
+     * backup and its archive have filled the volume, so that archiving stopped long ago. Deleting from the end keeps
+     * the remaining segments usable. Nothing is deleted unless that frees enough room.
      */
     private void deleteExpiredArchive(BackupDirectory directory, Catalog ancestors, Retention retention)
             throws IOException {

@@ -6,7 +6,7 @@ import dev.cairn.backup.archive.SegmentEnds;
 import java.io.IOException;
 import java.util.function.Supplier;
 
-/** The backup directory of a member, as its archive, its full backups and its uploads share it. Thread-safe. */
+/** The backup directory of a member, shared by its archive, its full backups and its uploads. Thread-safe. */
 final class LocalBackups {
     private final Supplier<BackupDirectory> directories;
     private final Timelines timelines;

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
  * Limits a full backup to a number of bytes per second, and cancels it when it is no longer wanted. Confined to the
  * thread that writes.
  *
- * <p>Unused time is not credited.
+ * <p>Idle time earns no credit, so a pause is not followed by a burst.
  */
 final class RateLimit {
     /** The longest sleep before the next check for cancellation. */

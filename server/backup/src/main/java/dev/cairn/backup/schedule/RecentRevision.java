@@ -27,7 +27,7 @@ final class RecentRevision {
         }
     }
 
-    /** During the first period, the revision at the start. */
+    /** Returns the remembered revision. Until the second period has passed, that is the revision at the start. */
     long get() {
         return older;
     }

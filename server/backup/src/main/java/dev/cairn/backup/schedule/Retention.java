@@ -13,12 +13,21 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Decides which backups of one branch are kept, in a directory and in a bucket alike. Immutable.
+ * Decides which backups of one branch are kept. The same rules apply to a directory and to a bucket. Immutable.
  *
- * <p>A full backup is deleted only if all three hold: there are {@code count} newer ones, it is {@code count} intervals
- * old, and the next one is {@code count - 1} intervals old. The first condition holds against a clock that jumps ahead,
- * the second against many backups in a short time, and the third against a long pause between two of them. The order is
- * that of revisions and log entries, so no clock can make a new backup the oldest.
+ * <p>A full backup is deleted only if all three conditions hold:
+ *
+ * <ol>
+ *   <li>There are {@code count} newer backups. This protects against a clock that jumps ahead.
+ *   <li>The backup is {@code count} intervals old. This protects against many backups in a short time.
+ *   <li>The next backup is {@code count - 1} intervals old. This protects against a long pause between two backups.
+ * </ol>
+ *
+ * <p>For example, take a count of 3 and an interval of 6 hours. Of backups that are 19, 13, 7 and 1 hours old, the
+ * first is deleted. Of backups that are 100, 3, 2 and 1 hours old, the first is kept by the third condition: without
+ * it, only the last 3 hours could be restored.
+ *
+ * <p>Backups are ordered by revision and log index, so a wrong clock cannot make a new backup the oldest.
  *
  * @param count the value of {@code --backup-retention}; 0 keeps all
  */
@@ -26,14 +35,17 @@ record Retention(long count, Duration interval, Instant now) {
     /** The time of a full backup is rounded up to a second. */
     private static final Duration ROUNDING = Duration.ofSeconds(1);
 
-    /** The full backups that the promised history needs. The others are kept only until they are old enough. */
+    /**
+     * The full backups that the first or the third condition keeps. The others are kept only until they have expired.
+     */
     List<Full> needed(List<Full> oldestFirst) {
         return oldestFirst.subList(surplus(oldestFirst, count), oldestFirst.size());
     }
 
-    /** The number of oldest backups that are followed by enough others, which reach back far enough. */
+    /** How many of the oldest backups meet the first and the third condition for deletion. */
     private int surplus(List<Full> fulls, long newestKept) {
-        // A backup is at least as old as any later one, even if a wrong clock has dated it in the future.
+        // Find the newest backup that is old enough. All backups before it are at least as old, even if a wrong clock
+        // has dated them in the future.
         for (long next = count == 0 ? 0 : fulls.size() - 1; next > 0; next--) {
             if (isOlder(fulls.get((int) next).time().minus(ROUNDING), count - 1)) {
                 return (int) Math.max(0, Math.min(next, fulls.size() - newestKept));
@@ -57,7 +69,7 @@ record Retention(long count, Duration interval, Instant now) {
         Set<OptionalLong> lines = new HashSet<>();
         for (Full full : oldestFirst) {
             files.add(full.file());
-            // What continues the oldest backup of a line includes what continues the others.
+            // The segments that continue the oldest backup of a line include those that continue its later backups.
             if (lines.add(full.line())) {
                 catalog.continuing(full).stream().map(Segment::file).forEach(files::add);
             }
@@ -66,10 +78,12 @@ record Retention(long count, Duration interval, Instant now) {
     }
 
     /**
-     * The files to delete. Segments come last, so that no full backup is ever without them.
+     * The files to delete, in the order of deletion. Segments come last, so that an interruption leaves no full backup
+     * without its segments.
      *
      * @param ancestors the files that the member's state descends from
-     * @param shortOfRoom whether to keep only the newest of the expired full backups, instead of {@code count}
+     * @param shortOfRoom whether to delete all expired full backups, regardless of the first and the third condition.
+     *     The newest full backup is kept even then.
      */
     List<Path> unneeded(Catalog ancestors, boolean shortOfRoom) {
         List<Full> fulls = ancestors.fulls();
@@ -83,7 +97,8 @@ record Retention(long count, Duration interval, Instant now) {
         int deleted = Math.min(expired, shortOfRoom ? fulls.size() - 1 : surplus(fulls, count));
         List<Full> kept = fulls.subList(deleted, fulls.size());
         Set<Path> needed = files(ancestors, kept);
-        // A segment that precedes all full backups of a directory may be waiting for its upload.
+        // A segment that precedes all full backups of a directory may be waiting for its upload. So it is deleted only
+        // together with a full backup, or when it has expired.
         Stream<Segment> useless = ancestors.segments().stream()
                 .filter(segment -> segment.after() <= kept.get(0).revision() || segment.timeline() == 0)
                 .filter(segment -> deleted > 0 || isExpired(Instant.ofEpochMilli(segment.created())));

@@ -41,21 +41,23 @@ import org.slf4j.event.Level;
  * Archives every durable revision of the store between one full backup and the next. One thread at a time calls
  * {@link #work} repeatedly; methods for other threads say so.
  *
- * <p><b>States.</b> Closed: the member writes no backups. Following: a {@link RevisionTail} reads the store, and
- * prevents the compaction of revisions that are not yet archived durably. Rows are written to a segment, which is
- * synced, and only then released. Waiting: for some time after a failure. The tail stays open, and the rows are written
- * again afterwards.
+ * <p><b>States.</b> The archive is <i>closed</i> while the member writes no backups. While it is <i>following</i>, a
+ * {@link RevisionTail} reads the store and holds back the compaction of revisions that are not yet archived. The
+ * archive writes the rows to a segment, syncs the segment, and only then releases the rows. After a failure it is
+ * <i>waiting</i> for {@link #RETRY_NANOS}. The tail stays open meanwhile, and the unreleased rows are written again
+ * afterwards.
  *
  * <p><b>Beginning.</b> A writer looks for the end of its branch in the directory, and continues there in a new segment
  * if the store still has all later rows. Otherwise the directory has a gap, after which a new full backup is needed.
- * The writer then begins somewhat before its term, so that its archive overlaps that of the previous writer in a
- * bucket.
+ * The writer then begins at a revision from shortly before its term, so that in a bucket its segments overlap those of
+ * the previous writer.
  *
  * <p><b>Giving up.</b> The store stops waiting for the archive when it needs the room. The tail is then broken, and the
  * revisions that were not archived form a gap.
  *
- * <p><b>Bounds.</b> Memory: {@link #PIECE_BYTES} and one row, {@link #LEASES_MAX} IDs, and the settings. Each call
- * processes at most {@link #PIECES_MAX} pieces. A segment has at most {@link #SEGMENT_BYTES} and one piece.
+ * <p><b>Bounds.</b> The memory holds one piece ({@link #PIECE_BYTES} plus one row), {@link #LEASES_MAX} lease IDs, and
+ * the settings. Each call processes at most {@link #PIECES_MAX} pieces. A segment exceeds {@link #SEGMENT_BYTES} by at
+ * most one piece.
  */
 final class RevisionArchive {
     private static final Logger LOG = LoggerFactory.getLogger(RevisionArchive.class);
@@ -63,7 +65,7 @@ final class RevisionArchive {
     private static final int PIECES_MAX = 64;
     private static final int LEASES_MAX = 1 << 16;
 
-    /** Beyond so many rows of settings in one group, only the last of its changes is recorded. */
+    /** Once a group has this many rows of settings, it skips the remaining changes and records only their result. */
     private static final int SETTINGS_ROWS_MAX = 1 << 16;
 
     static final long SEGMENT_BYTES = 64 << 20;
@@ -86,7 +88,7 @@ final class RevisionArchive {
     private final NanoClock nanos;
     private final BackupMetrics metrics;
 
-    /** Revisions that were given up, and when that was found. */
+    /** A description of the revisions that were given up, and the time at which the gap was found. */
     private record Gap(String text, long nanos) {}
 
     private BackupDirectory directory;
@@ -136,9 +138,7 @@ final class RevisionArchive {
         this.metrics = metrics;
     }
 
-    /**
-     * The revision from which the archive goes on in the open or the next segment; 0 while it is closed. Any thread.
-     */
+    /** The revision after which the open or the next segment begins; 0 while the archive is closed. Any thread. */
     long sealedRevision() {
         return sealedRevision;
     }
@@ -174,7 +174,7 @@ final class RevisionArchive {
                 && (wanted == null
                         || wanted.id() != followed.id()
                         || !wantedDirectory.path().equals(directory.path()))) {
-            // The next writer may stop before it has archived anything.
+            // Archive the rest of the old timeline now, because the next writer may stop before it archives anything.
             finish(null);
         }
         directory = wantedDirectory;
@@ -203,9 +203,9 @@ final class RevisionArchive {
     }
 
     /**
-     * Archives what is left and stops.
+     * Archives the remaining revisions and closes the archive.
      *
-     * @param wanted the timeline to archive even if this member has not begun with it; null for none
+     * @param wanted the timeline to begin first if the archive is closed; null to leave a closed archive as it is
      */
     void finish(@Nullable Timeline wanted) {
         try {
@@ -252,11 +252,11 @@ final class RevisionArchive {
         }
         long end = endOf(files);
         boolean lastWriter = isPrecededOnlyBy(files, wanted);
-        // A member that stands in may lag behind another one that wrote before it.
+        // The directory can be ahead of the store, if this member is a follower that lags behind the previous writer.
         RevisionTail found = end < 0 ? null : store.tail(Math.min(end, store.currentRevision()));
         boolean continued = found != null;
         while (found == null) {
-            // Null only if a compaction has happened in between.
+            // The tail is null, and the loop repeats, only if a compaction happens between these two lines.
             long recent = Math.max(recentRevision.getAsLong(), store.compactedRevision());
             found = store.tail(Math.max(1, Math.min(recent, store.currentRevision())));
         }
@@ -297,7 +297,10 @@ final class RevisionArchive {
         return last == null ? -1 : Math.min(end, local.ends().check(last).end().revision());
     }
 
-    /** Whether these files include the timeline before this one, so that no other directory has later revisions. */
+    /**
+     * Whether these files have segments of the timeline's parent. If so, the previous writer used this directory, and
+     * no other directory has the revisions that are missing here.
+     */
     private boolean isPrecededOnlyBy(Catalog files, Timeline wanted) {
         return host.timelines().edgesTo(wanted.id()).stream()
                 .filter(edge -> edge.timeline() == wanted.id())
@@ -305,7 +308,11 @@ final class RevisionArchive {
                         !files.timelines(id -> id == edge.parent()).segments().isEmpty());
     }
 
-    /** @param lost false if the revisions may well be in the directory of another member */
+    /**
+     * Counts and logs a gap.
+     *
+     * @param lost false if the missing revisions may be in the directory of another member
+     */
     private void recordGap(long first, long last, boolean lost) {
         metrics.archiveGaps.increment();
         if (lost) {
@@ -332,7 +339,8 @@ final class RevisionArchive {
         long created = Math.max(clock.millis(), last != null && last.after() == after ? last.created() + 1 : 0);
         SegmentHeader header = header(Objects.requireNonNull(timeline).id(), after, created);
         lastCreated = header;
-        // Before the file exists. Otherwise an upload takes it for closed, and reports its later revisions as uploaded.
+        // Publish the name before the file exists. Otherwise an upload could treat the segment as closed, and report
+        // revisions as uploaded that are appended later.
         openFile = directory.segment(header);
         sealedRevision = after;
         SegmentWriter opened = SegmentWriter.create(directory, header);
@@ -347,8 +355,7 @@ final class RevisionArchive {
         SegmentWriter open = segment;
         if (open != null && !Files.exists(open.file())) {
             // The segment has been deleted. The next call looks for the end of the archive in the directory, and
-            // continues
-            // there if the store still has the later revisions.
+            // continues there if the store still has the later revisions.
             closeQuietly();
             return;
         }
@@ -397,12 +404,18 @@ final class RevisionArchive {
         }
     }
 
-    /** A segment has nothing of a later term. Call it after reading, because the term may end at any time. */
+    /**
+     * Where the current timeline ends. A segment must contain nothing from a later term. Call this after reading the
+     * rows, because the term may end at any time.
+     */
     private Position timelineEnd() {
         return host.timelines().end(Objects.requireNonNull(timeline));
     }
 
-    /** The settings that the open segment lacks, up to a revision. Each segment repeats those with which it begins. */
+    /**
+     * The settings up to this revision that the open segment lacks. A new segment starts with a copy of the settings
+     * that apply at its beginning.
+     */
     private List<ArchivedSettings> settingsUpTo(long revision, RevisionTail from) {
         SettingsHistory history = store.settings();
         List<ArchivedSettings> found = new ArrayList<>();
@@ -446,8 +459,9 @@ final class RevisionArchive {
     }
 
     /**
-     * Ends a segment that is long enough, or whose end was asked for. The segment may end with the first rows of a
-     * revision. A restore takes each revision from one segment, so the next segment repeats them.
+     * Ends the open segment if it is long enough, or if {@link #rollSegment} was called. The segment may end with the
+     * first rows of an incomplete revision. A restore takes each revision from a single segment, so the next segment
+     * repeats those rows.
      */
     private void rollIfDue(RevisionTail from) throws IOException {
         SegmentWriter open = segment;

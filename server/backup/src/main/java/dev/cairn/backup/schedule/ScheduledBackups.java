@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The scheduled backups of one member. The duty itself, on the housekeeping thread, only starts work on two other
- * threads once a second: a network directory may not respond for minutes, and must not block other duties.
+ * The scheduled backups of one member. This duty runs on the housekeeping thread, and only starts work on two other
+ * threads once a second. A network directory may not respond for minutes, and must not block the other duties.
  *
- * <p><b>Threads.</b> One calls {@link RevisionArchive#work}, and the other {@link FullBackups#work}, which may take
- * minutes. Work that falls due while the same thread is still busy is skipped. The thread that stops the server calls
+ * <p><b>Threads.</b> One thread calls {@link RevisionArchive#work}. The other calls {@link FullBackups#work}, which may
+ * take minutes. Work that falls due while its thread is still busy is skipped. The thread that stops the server calls
  * {@link #close}, after the duty has ended and before the store is closed. {@link ScheduledUploads} has two more
  * threads. Any thread may call {@link #status}.
  */
@@ -35,16 +35,19 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledBackups.class);
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A new writer begins soon, because a compaction in between would leave a gap. */
+    /**
+     * The interval while this member is about to become the writer. It is short, because a compaction before the
+     * archive begins would leave a gap.
+     */
     private static final long STARTING_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The longest time from an election to the first segment that is allowed for. */
+    /** The time that a new writer is assumed to need at most, from the election to its first segment. */
     private static final Duration TAKE_OVER = Duration.ofSeconds(10);
 
-    /** A directory hangs if the archive makes no progress for this time. */
+    /** The directory is reported as hanging if the archive makes no progress for this time. */
     private static final Duration ARCHIVE_STUCK = Duration.ofSeconds(30);
 
-    /** Syncing and checking a large full backup show no progress. */
+    /** The same limit for a full backup. It is longer, because syncing and checking a large file report no progress. */
     private static final Duration FULL_STUCK = Duration.ofMinutes(5);
 
     /** How long the server waits for running work when it stops. The work ends within moments unless a disk hangs. */
@@ -81,7 +84,8 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 nextNanos);
         role = new WriterRole(host, () -> status(ReportRequest.getDefaultInstance()));
         UploadSettings upload = settings.upload();
-        // The previous writer may be lost with the revisions of its last upload interval.
+        // A new writer may have to archive the last upload interval again, because the previous writer's machine may be
+        // lost before it has uploaded those revisions.
         recent = new RecentRevision(
                 host.store(), upload == null ? TAKE_OVER : TAKE_OVER.plus(upload.interval()), nextNanos);
         LOG.atInfo()
@@ -120,7 +124,8 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     }
 
     /**
-     * The link that a restore or an earlier start has left beside the log; null if there is none.
+     * Returns the link that a restore or an earlier start has left in the WAL directory; null if there is none. An
+     * upgraded member without a link gets one to the directory of its old backups.
      *
      * @param upgraded whether the member has stored data without a founding ID, as under an earlier release. Its
      *     backups are then in the directory that is named by the cluster ID alone.
@@ -136,7 +141,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 link.store(log);
             }
         } catch (IOException e) {
-            // At worst, a restore asks which directory to use.
+            // The start goes on. Without the link, a restore may have to ask which directory to use.
             LOG.atWarn()
                     .setMessage("failed to record which backups this cluster continues")
                     .addKeyValue("error", FileFailures.text(e))
@@ -182,7 +187,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         try {
             directories.writeLinks();
         } catch (IOException e) {
-            // The writer reports a directory that cannot be written, when its backups fail.
+            // No warning is needed here. If the directory cannot be written, the writer's backups fail and report it.
             LOG.atDebug().setMessage("failed to link backups").setCause(e).log();
         }
         BooleanSupplier wanted = () -> {
@@ -194,7 +199,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 new RateLimit(settings.bytesPerSecond(), host.nanos(), TimeUnit.NANOSECONDS::sleep, wanted));
     }
 
-    /** A thread that hangs cannot report that itself. It corrects the metric when it returns. */
+    /** Reports a worker that hangs, since it cannot do that itself. The worker corrects the metric when it resumes. */
     private void reportStuckWork() {
         boolean archiveStuck = archiveWorker.isStuck(ARCHIVE_STUCK);
         boolean fullStuck = fullWorker.isStuck(FULL_STUCK);
@@ -227,7 +232,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         return ofBucket.isEmpty() ? fulls.fork() : ofBucket;
     }
 
-    /** This member's part of a report. Takes over the timelines that the request carries. Never blocks. */
+    /** Returns this member's backup status for a report, and learns the timelines in the request. Never blocks. */
     public BackupStatus status(ReportRequest request) {
         Timeline writing = role.writing();
         BackupStatus.Builder status = BackupStatus.newBuilder()
@@ -297,7 +302,8 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
 
     private void finishArchive(RevisionArchive revisions) {
         if (role.writing() == null && host.status().isLeader()) {
-            // A single member that ran for less than a second has no timeline yet. It draws one without delay.
+            // A single member that ran for less than a second has no timeline yet. Flushing the store lets it draw one
+            // now, so that its revisions are archived.
             try {
                 host.store().flusher().flush();
                 role.update(host.nanos().nanos());

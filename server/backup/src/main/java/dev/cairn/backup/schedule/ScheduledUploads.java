@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@link Uploads} on two threads, and tries again after failures. The housekeeping thread calls {@link #tick} once
- * a second, and never waits for them. {@link #finish} waits for a few seconds: they are daemons that only read the
- * backup directory, and the next start uploads what they left.
+ * Runs {@link Uploads} on two threads, and retries after failures. The housekeeping thread calls {@link #tick} once a
+ * second, and never waits for an upload. {@link #finish} waits only a few seconds. It is safe to leave an upload
+ * unfinished: the threads are daemons that only read the backup directory, and the next start uploads what is missing.
  */
 final class ScheduledUploads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledUploads.class);
@@ -110,7 +110,8 @@ final class ScheduledUploads implements AutoCloseable {
     }
 
     private void checkFulls() {
-        // Also once in each interval, because others may remove objects.
+        // A change of any of these values starts an attempt. rollNanos changes once per upload interval, so the bucket
+        // is checked that often for objects that someone else has removed.
         Object state = Arrays.asList(
                 role.writing(), uploads.isWatching(), backupMetrics.taken.value(), fullsUploaded, rollNanos);
         attempt(fullSchedule, state, () -> {
@@ -122,7 +123,7 @@ final class ScheduledUploads implements AutoCloseable {
 
     /** Segments have no rate limit, because they must keep up with the writes. */
     private void checkSegments() {
-        // The revision of the bucket drops if objects were lost.
+        // The uploaded revision drops to 0 when objects are found missing from the bucket, which starts an attempt.
         Object state = Arrays.asList(
                 role.writing(),
                 archive == null ? null : archive.openFile(),
@@ -144,7 +145,8 @@ final class ScheduledUploads implements AutoCloseable {
             attempt.run();
             schedule.succeeded(state, nanos.nanos());
         } catch (IOException | RuntimeException | LinkageError e) {
-            // The libraries are loaded here, and a runtime made by jlink may lack a module that they need.
+            // LinkageError is caught because the S3 libraries are loaded here, and a runtime made by jlink may lack a
+            // module that they need.
             if (stopping) {
                 return;
             }
@@ -158,11 +160,15 @@ final class ScheduledUploads implements AutoCloseable {
         }
     }
 
-    /** Uploads what is left when the member stops, and logs what the bucket still lacks after this time. */
+    /**
+     * Uploads the remaining files when the member stops. Waits at most this long, and then logs a warning if the bucket
+     * may still lack revisions.
+     */
     void finish(long seconds) throws InterruptedException {
         boolean writes = role.writing() != null;
         Future<?> last = segmentWorker.thread.submit(() -> {
-            // Segments first: a full backup may take longer than there is time, and is not needed after an older one.
+            // Upload the segments first. A full backup may not finish in time, and is not needed if the segments
+            // continue an older one.
             uploads.copySegments(rate(0));
             if (writes && uploads.revision() < store.currentRevision()) {
                 uploads.copyFulls(rate(0));

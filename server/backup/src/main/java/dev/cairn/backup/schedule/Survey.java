@@ -28,9 +28,10 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The backups in a directory or a bucket, as one member sees them. Immutable.
+ * The backups at a destination, which is a directory or a bucket, divided into this member's branch and the others.
+ * Immutable.
  *
- * @param found what the destination has
+ * @param found the files at the destination
  * @param own the branch that leads to the state of the member
  * @param others the other branches, except those that were abandoned in favour of this one
  */
@@ -43,7 +44,7 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
         void mark(String name) throws IOException;
     }
 
-    /** The other clusters at a destination are in other directories, which this lists. */
+    /** Lists the directories of other foundings at the destination whose names match the predicate. */
     @FunctionalInterface
     interface Siblings {
         List<Inventory> list(Predicate<String> names) throws IOException;
@@ -59,12 +60,14 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
         return new Survey(found, history, own, others);
     }
 
-    /** The files of the own branch that name a timeline. */
+    /** The files of this member's branch, without those of earlier releases. */
     Catalog current() {
         return own.files().timelines(timeline -> timeline != 0);
     }
 
-    /** Why nothing may be deleted; empty if the destination has no other cluster's backups. */
+    /**
+     * Describes the fork, if the destination also has another cluster's backups. Nothing may be deleted during a fork.
+     */
     Optional<String> fork() {
         String self = BackupDirectory.hex(own.id());
         if (history.isMixed(own.id())) {
@@ -84,10 +87,17 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
     }
 
     /**
-     * Records the forks that only a running member can see. Its timeline has not ended, so one that descends from it is
-     * a clone's, and a file of it that is ahead of the store was written by a copy of this process.
+     * Writes conflict markers for the two kinds of fork that only the running writer can detect.
      *
-     * @return false if the member could not confirm that its timeline goes on; this survey may then be out of date
+     * <ul>
+     *   <li>Another timeline descends from the writer's timeline, although that has not ended. The other timeline then
+     *       belongs to a clone.
+     *   <li>A file of the writer's timeline is ahead of the writer's store. A copy of this process has then written the
+     *       file.
+     * </ul>
+     *
+     * @return false if the member could not confirm that its timeline goes on, or has just found a copy of itself. The
+     *     survey may then be out of date.
      */
     boolean recordConflicts(BackupHost host, Timeline timeline, Marking destination) throws IOException {
         List<Marker> conflicts = new ArrayList<>();
@@ -99,7 +109,8 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
         if (conflicts.isEmpty() && !isAhead(host)) {
             return true;
         }
-        // A leader that was deposed or paused sees its true successor in the same way.
+        // A leader that was deposed or paused would see the same, caused by its true successor. So confirm with a
+        // linearizable read that the term has not ended.
         if (!catchUp(host) || host.status().term() != timeline.term()) {
             return false;
         }
@@ -113,10 +124,11 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
     }
 
     /**
-     * Takes back a choice against this cluster if it still runs, as after a restore that was only rehearsed. Otherwise
-     * the next restore would give the other cluster's data without asking.
+     * Removes the marker that abandons this cluster's branch, if the cluster still runs. That happens when the operator
+     * chose a restore that was only a rehearsal. With the marker in place, the next restore would return the other
+     * cluster's data without asking.
      *
-     * @return whether it did
+     * @return whether the marker was removed
      */
     boolean revive(BackupHost host, Timeline timeline, Marking removal) throws IOException {
         if (!own.abandoned() || !catchUp(host) || host.status().term() != timeline.term()) {
@@ -126,7 +138,7 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
         return true;
     }
 
-    /** The directories beside this one with a branch that a restore would also offer. */
+    /** The names of the other directories that have a branch which a restore would offer besides this member's. */
     List<String> rivals(List<Inventory> siblings, Timelines timelines) throws IOException {
         if (siblings.isEmpty()) {
             return List.of();
@@ -138,7 +150,8 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
         return place.branches().stream()
                 .filter(branch -> !branch.abandoned()
                         && !branch.directory().equals(found.directory().name()))
-                // Until its first file, the own branch seems to end with an ancestor.
+                // Until this member has written a file, its ancestor in another directory looks like a separate branch.
+                // It is a rival only if it has something that this member's branch lacks.
                 .filter(branch -> !self.contains(branch.id())
                         || !self.files().fulls().containsAll(branch.files().fulls())
                         || place.content(branch.id()).exceeds(self.ends().getOrDefault(branch.id(), Position.ZERO)))
@@ -167,7 +180,10 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
         }
     }
 
-    /** The files that hold nothing but ancestors of the member's state. Only these may be deleted. */
+    /**
+     * The files that contain only history which led to the member's state. Only these may be deleted. The result is
+     * empty during a fork, and while the files are ahead of the store.
+     */
     Catalog ancestors(long storeRevision, SegmentEnds ends) throws IOException {
         Catalog files = own.files();
         if (fork().isPresent() || files.highestRevision() > storeRevision) {
@@ -183,7 +199,10 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
         return new Catalog(files.fulls(), whole);
     }
 
-    /** The markers of the own branch that the member knows, or that connect a file with it; oldest first. */
+    /**
+     * The edge markers that this member's branch needs, oldest first: those of the timelines that the member remembers,
+     * and those that connect an older file to them.
+     */
     List<Marker.Edge> neededEdges(Timelines timelines) {
         Set<Marker.Edge> needed = new HashSet<>(timelines.edgesTo(own.id()));
         long oldest = LongStream.concat(
@@ -198,7 +217,10 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
                 .toList();
     }
 
-    /** The other markers of the own branch, oldest first. Deleting them in this order leaves no timeline detached. */
+    /**
+     * The edge markers of this member's branch that are no longer needed, oldest first. If they are deleted in this
+     * order, an interruption cuts no timeline off from the branch.
+     */
     List<Marker.Edge> spentEdges(Timelines timelines) {
         List<Marker.Edge> needed = neededEdges(timelines);
         Set<Long> connected = needed.stream().map(Marker.Edge::timeline).collect(Collectors.toSet());

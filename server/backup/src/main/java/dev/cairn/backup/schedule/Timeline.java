@@ -5,7 +5,7 @@ import dev.cairn.backup.archive.Position;
 /**
  * A Raft term in which backups were written. Immutable.
  *
- * @param id a random number other than 0, which tells it from the term with the same number in a clone
+ * @param id a random number other than 0. It distinguishes this term from a clone's term with the same number.
  * @param end the last position that is known to belong to the term
  */
 record Timeline(long term, long id, Position end) {}

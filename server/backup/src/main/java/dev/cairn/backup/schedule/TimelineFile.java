@@ -16,9 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file in which a member keeps its {@link Timelines}. It lies beside the log, so whatever replaces the log removes
- * it, and it names the ID of the data directory, which {@code --force-new-cluster} changes. Either way the new cluster
- * has no ancestors. Confined to one thread at a time.
+ * The file in which a member keeps its {@link Timelines}. Confined to one thread at a time.
+ *
+ * <p>A new founding must not inherit the timelines of the old one. So the file is in the WAL directory, and is removed
+ * whenever the WAL is replaced. It also names the ID of the data directory, and is ignored after
+ * {@code --force-new-cluster} has changed that ID.
  *
  * <pre>
  * directory &lt;hex&gt;
@@ -41,7 +43,10 @@ final class TimelineFile {
         this.directoryId = directoryId;
     }
 
-    /** Returns nothing if the file is missing, unreadable or of another directory. Peers then tell what they know. */
+    /**
+     * Returns an empty list if the file is missing, is unreadable or belongs to another data directory. The member then
+     * learns the timelines from its peers.
+     */
     List<Timeline> read() {
         try {
             if (!Files.exists(file) || Files.size(file) > BYTES_MAX) {
@@ -62,7 +67,7 @@ final class TimelineFile {
         }
     }
 
-    /** Returns whether the timelines are durable. A failure must not end the member. */
+    /** Returns whether the timelines are now durable. A failure is only logged, because it must not stop the member. */
     boolean write(Collection<Timeline> timelines) {
         try {
             RegularFiles.replace(file, text(timelines).getBytes(StandardCharsets.ISO_8859_1));

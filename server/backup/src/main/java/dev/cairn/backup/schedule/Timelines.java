@@ -15,14 +15,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timelines that led to the state of this member: the last {@link #TIMELINES_MAX} that it knows.
+ * The timelines that led to the state of this member, up to the last {@link #TIMELINES_MAX}.
  *
- * <p>The member that writes the backups of a term draws its ID, and members tell each other what they know. Each notes
- * where a term ended in its own log. A member that skipped the end with a snapshot notes an earlier position, which is
- * safe: it may then take an ancestor for a fork, but never a fork for an ancestor.
+ * <p>The writer of a term draws the ID of its timeline, and members tell each other the timelines that they know. Each
+ * member records where a term ended in its own log.
  *
- * <p><b>Threads.</b> The apply loop calls {@link #applied}, and any thread the rest. The apply loop writes the file
- * once at the end of each timeline, so that no crash leaves a store that is past an end that was not recorded.
+ * <p>A member that skips the end of a term by installing a snapshot records too early an end. For example, it has
+ * applied term 5 up to index 100, the term ends at index 150, and the snapshot is from term 6. Until a peer corrects
+ * the end, the files of term 5 beyond index 100 look like a fork. That error is on the safe side: the member may
+ * mistake an ancestor for a fork, but never a fork for an ancestor.
+ *
+ * <p><b>Threads.</b> The apply loop calls {@link #applied}, and any thread calls the rest. The apply loop itself writes
+ * the file at the end of each timeline. So after a crash, the store is never beyond an end that the file lacks.
  */
 public final class Timelines {
     private static final int TIMELINES_MAX = 256;
@@ -30,10 +34,10 @@ public final class Timelines {
     private final MvccStore store;
     private final LongSupplier random;
 
-    /** Guarded by itself, which is locked before {@link #byTerm}. */
+    /** Guarded by its own monitor, which is taken before that of {@link #byTerm}. */
     private final TimelineFile file;
 
-    /** Guarded by itself, which is held only briefly. */
+    /** Guarded by its own monitor, which is held only briefly. */
     private final NavigableMap<Long, Timeline> byTerm = new TreeMap<>();
 
     /** Guarded by {@link #file}. */
@@ -64,7 +68,8 @@ public final class Timelines {
         lastRevision = store.currentRevision();
         indexInTerm = lastIndex;
         written = file.read();
-        // A copy of a running member may have a newer file than store. Its own next term must get another ID.
+        // In a copy of a running member's directory, the file can be newer than the store. Drop the terms that the
+        // store has not reached, so that the copy does not reuse the original's ID for its next term.
         written.stream().filter(each -> each.term() <= term).forEach(each -> byTerm.put(each.term(), each));
         byTerm.computeIfPresent(
                 term, (key, each) -> new Timeline(term, each.id(), new Position(lastIndex, lastRevision)));
@@ -91,7 +96,8 @@ public final class Timelines {
     }
 
     /**
-     * Records how far the current timeline has got, in case the next start has no backups. Call after the last entry.
+     * Records how far the current timeline has got, in case the member is next started without backups. Call it after
+     * the last entry is applied.
      */
     public void close() {
         synchronized (byTerm) {
@@ -130,10 +136,14 @@ public final class Timelines {
         }
     }
 
-    /** Gives this term an ID, if it is the current one, has none, and the store is durable in it. */
+    /**
+     * Draws an ID for the given term. Does nothing unless that term is the current one, has no ID yet, and has an entry
+     * that is durable in the store.
+     */
     void draw(long wanted) {
         synchronized (byTerm) {
-            // After a crash, the constructor keeps the ID only if the store has reached its term.
+            // The store must be durable in this term, because after a crash the constructor drops the IDs of terms that
+            // the store has not reached.
             if (wanted == term && !byTerm.containsKey(term) && store.flusher().durableIndex() >= indexInTerm) {
                 long id = random.getAsLong();
                 add(new Timeline(term, id == 0 ? 1 : id, Position.ZERO));
@@ -141,7 +151,10 @@ public final class Timelines {
         }
     }
 
-    /** Takes over what a member of the same founding knows of the terms up to this one. An ID never changes. */
+    /**
+     * Merges the timelines that a member of the same founding reports, up to the term {@code termMax}. The end of a
+     * known timeline can move forward, but its ID never changes.
+     */
     void learn(BackupHistory history, long termMax) {
         synchronized (byTerm) {
             for (BackupHistory.Timeline told : history.getTimelinesList()) {
@@ -192,7 +205,10 @@ public final class Timelines {
         return history.build();
     }
 
-    /** The markers of the timelines up to this one, oldest first. Each names the nearest ancestor that is known. */
+    /**
+     * The edge markers of all timelines up to and including this one, oldest first. Each marker names the previous
+     * known timeline as the parent. The list is empty if the ID is unknown.
+     */
     List<Marker.Edge> edgesTo(long id) {
         List<Marker.Edge> edges = new ArrayList<>();
         Timeline parent = new Timeline(0, 0, Position.ZERO);

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class UploadKey {
     private static final Logger LOG = LoggerFactory.getLogger(UploadKey.class);
 
-    /** Among the segments of a directory; it ends with the ID of the key. */
+    /** The name of the <i>note</i>, a file among the segments that ends with the ID of the key. */
     private static final String NOTE = "key";
 
     private final BackupBucket bucket;
@@ -44,12 +44,15 @@ final class UploadKey {
         return bucket.keyId();
     }
 
-    /** Whether this member must upload nothing, because it would publish in plain text what others encrypt. */
+    /**
+     * Whether this member lacks the key although its cluster encrypts. It must then upload nothing, because its uploads
+     * would be in plain text.
+     */
     boolean isMissing() {
         return !bucket.encrypts() && (prefixEncrypted || peerEncrypts.getAsBoolean());
     }
 
-    /** Looks for encrypted backups, before anything is uploaded. Those of other foundings count too. */
+    /** Looks for encrypted backups in the bucket, including those of other foundings. Call it before any upload. */
     void inspect(BackupBucket.Listing listing) throws IOException {
         if (bucket.encrypts()) {
             return;
@@ -67,7 +70,10 @@ final class UploadKey {
         logged = isMissing();
     }
 
-    /** Whether the directory has no full backup for the present key. A new key must restore the newest state alone. */
+    /**
+     * Whether no full backup has been taken since the key changed. One is needed then, so that the newest state can be
+     * restored with the new key alone.
+     */
     boolean hasChanged(BackupDirectory directory) throws IOException {
         if (!bucket.encrypts() || directory.path().equals(noted)) {
             return false;

@@ -4,8 +4,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a directory is compared with its bucket: after a change, after a failure, and now and then in case
- * someone has changed the bucket. Confined to one thread at a time; reads no clock.
+ * Decides when a directory is compared with its bucket: after a change, after a failure, and every ten minutes in case
+ * someone else has changed the bucket. Confined to one thread at a time; reads no clock.
  */
 final class UploadSchedule {
     /** The pause after a failure doubles from the first value to the second. */
@@ -23,7 +23,9 @@ final class UploadSchedule {
         return (!isFailing() && !state.equals(done)) || nowNanos - nextNanos >= 0;
     }
 
-    /** @param state as it was before the attempt */
+    /**
+     * @param state the value that was passed to {@link #isDue} before the attempt
+     */
     void succeeded(Object state, long nowNanos) {
         done = state;
         pauseNanos = 0;

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
-/** The newest state that the bucket is known to restore. Thread-safe. */
+/** The newest state that is known to be restorable from the bucket. Thread-safe. */
 final class UploadedState {
     /** Keeps differences of the monotonic clock from overflowing. */
     private static final long AGE_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
@@ -41,20 +41,21 @@ final class UploadedState {
         return known;
     }
 
-    /** While no state is known, the time since the last {@link #restart}. */
+    /** The age of the state. While no state is known, returns the time since the last {@link #restart}. */
     synchronized long ageSeconds() {
         return TimeUnit.NANOSECONDS.toSeconds(nanos.nanos() - (known ? currentAtNanos : startedNanos));
     }
 
-    /** 0 while none is known. */
+    /** The revision of the state; 0 while no state is known. */
     synchronized long revision() {
         return revision;
     }
 
-    /** The bucket restores the state of this time, and at least this revision. */
+    /** Records that the bucket can restore the state of this time, and at least this revision. */
     synchronized void advance(Instant time, long reached) {
         long ageMillis = clock.millis() - time.toEpochMilli();
-        // A date in the future says nothing about the age. That of a full backup is rounded up.
+        // A time in the future says nothing about the age. Allow one second, because the time of a full backup is
+        // rounded up.
         long at = ageMillis < -1000
                 ? startedNanos
                 : nanos.nanos() - TimeUnit.MILLISECONDS.toNanos(Math.max(0, Math.min(ageMillis, AGE_MILLIS_MAX)));

@@ -50,7 +50,10 @@ import org.slf4j.LoggerFactory;
 final class Uploads {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
 
-    /** For this time, a new writer expects the previous one to upload its last segment. */
+    /**
+     * For this time, a new writer holds back its full backup if the bucket has a recent one. The previous writer may
+     * still upload the segment that connects the two.
+     */
     private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     /** If the bucket keeps everything, only the segments after this many full backups are listed. */
@@ -68,7 +71,10 @@ final class Uploads {
     private final UploadKey key;
     private final ForkNotice fork;
 
-    /** Full backups that fail their checksum in the directory. They must replace no sound one in the bucket. */
+    /**
+     * The local full backups whose checksum is wrong. They are not uploaded, so that they cannot push a sound backup
+     * out of the bucket.
+     */
     private final Set<Path> damaged = ConcurrentHashMap.newKeySet();
 
     /** The bucket has a gap before this revision, which only a full backup can close; 0 for none. */
@@ -105,19 +111,28 @@ final class Uploads {
         this.fork = new ForkNotice(host, bucket.url().toString());
     }
 
-    /** Whether this member follows the state of the bucket. A leader does so for its metrics. Any thread. */
+    /**
+     * Whether this member tracks the state of the bucket. The writer does. So does a leader that lacks the key, so that
+     * its metrics show how old the backups are. Any thread.
+     */
     boolean isWatching() {
         return role.writing() != null || (host.status().isLeader() && key.isMissing());
     }
 
-    /** Called once a second while another member writes, whose uploads this one does not see. Any thread. */
+    /**
+     * Forgets the state of the bucket. Called once a second while this member does not track that state, which another
+     * member's uploads would make stale. Any thread.
+     */
     void reset() {
         restorable.restart();
         fork.clear();
         gapEnd = 0;
     }
 
-    /** The age of the newest state in the bucket, or the time as writer while none is known. Any thread. */
+    /**
+     * The age of the newest state in the bucket. While no state is known, returns how long this member has tracked the
+     * bucket. Any thread.
+     */
     long ageSeconds() {
         return isWatching() ? restorable.ageSeconds() : 0;
     }
@@ -168,7 +183,8 @@ final class Uploads {
                 bucket.mark(directory, link.name());
             }
         }
-        // Before any file of their timelines. A member that has never written has no need of them.
+        // The markers must reach the bucket before any file of their timelines. A member that has never written backups
+        // has no such files, and uploads no markers.
         List<Marker.Edge> edges = role.writing() == null && present.current().isEmpty()
                 ? List.of()
                 : present.neededEdges(host.timelines());
@@ -221,7 +237,8 @@ final class Uploads {
             }
             return true;
         }
-        // The newest backup must be in the form that a restore with this member's key reads.
+        // Remove nothing unless the newest full backup can be restored with this member's key, or without a key if the
+        // member has none.
         if (sides.stored().own().files().newestFull().equals(sides.usable().newestFull())) {
             remove(sides, retention);
         }
@@ -258,7 +275,7 @@ final class Uploads {
 
     /** Whether the archive leads from a recent full backup in the bucket to this one. */
     private boolean isContinued(Sides sides, Full full) throws IOException {
-        // The open segment will have the rest.
+        // The closed segments only need to reach the sealed revision. The open segment will have the rest.
         long sealed = archive == null ? 0 : archive.sealedRevision();
         long enough = sealed == 0 ? full.revision() : Math.min(full.revision(), sealed);
         Catalog both = sides.usable()
@@ -305,9 +322,9 @@ final class Uploads {
      */
     void copySegments(RateLimit rate) throws IOException {
         boolean writes = role.writing() != null;
-        // On every member, so that wrong credentials or a missing key show before it has to write.
+        // Every member lists the bucket, so that wrong credentials or a missing key show before it becomes the writer.
         Sides sides = compare(host.timelines().last());
-        // After the listing, so that a segment that is opened in between is not taken for a closed one.
+        // Read this after the listing, so that a segment that is opened in between is not treated as closed.
         Path open = archive == null ? null : archive.openFile();
         Catalog usable = sides.usable();
         if (key.isMissing() || usable.fulls().isEmpty()) {
@@ -350,7 +367,7 @@ final class Uploads {
         }
     }
 
-    /** Returns where the sound part of the segment ends, which is still of use if the rest is damaged. */
+    /** Uploads a segment, and returns where its sound part ends. That part is usable even if the rest is damaged. */
     private Position copySegment(Sides sides, Segment segment, RateLimit rate) throws IOException {
         SegmentEnds.Checked checked = local.ends().check(segment);
         ArchiveException damage = checked.damage();
@@ -419,7 +436,10 @@ final class Uploads {
         return newest.timeline() == 0 ? newest.revision() : stored.reach(newest, local.ends(), Long.MAX_VALUE);
     }
 
-    /** Names tell only when a segment was begun, so this understates the time until the member uploads one itself. */
+    /**
+     * Updates the restorable state from the names of these objects. A name tells only when a segment was begun, so the
+     * state seems older than it is until this member uploads a segment itself.
+     */
     private void recordProgress(Catalog stored) throws IOException {
         Full newest = stored.newestFull().orElse(null);
         if (newest == null) {

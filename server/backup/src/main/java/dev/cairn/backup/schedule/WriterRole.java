@@ -16,15 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether this member writes the backups of its cluster, and in which timeline.
+ * Decides whether this member is the <i>writer</i> of its cluster's backups, and which timeline it writes.
  *
- * <p>The leader writes them. If it runs etcd, or lacks the directory, the key, the bucket or the archive that others
- * have, the one with the lowest ID among those stands in. Members find that out from each other's reports, which also
- * carry the {@link Timelines}.
- * Two members may write at the same time for some seconds, which does no harm.
+ * <p>Normally the leader is the writer. Another member stands in if the leader runs etcd, or lacks the directory, the
+ * key, the bucket or the archive that other members have. Of the best equipped members, voters go before learners, and
+ * then the lowest ID wins. Members learn each other's equipment from their reports, which also carry the
+ * {@link Timelines}. Two members may write at the same time for some seconds, which does no harm.
  *
  * <p>A writer begins only after it has told a majority the ID of its timeline, so that its successor knows the ID even
- * if this member is lost.
+ * if this member is lost. It waits at most {@link #TELL_NANOS_MAX} for that majority.
  *
  * <p>One thread at a time calls {@link #update}; any thread calls the rest.
  */
@@ -39,7 +39,11 @@ final class WriterRole {
     private final Timelines timelines;
     private final Supplier<BackupStatus> own;
 
-    /** @param told the timeline of that term which the request carried */
+    /**
+     * One round of requests for the members' reports.
+     *
+     * @param told the timeline that the requests announced; null if they announced none
+     */
     private record Poll(long term, @Nullable Timeline told, CompletableFuture<List<MemberOverview>> rows) {}
 
     private @Nullable Poll pending;
@@ -77,7 +81,10 @@ final class WriterRole {
         return peerEncrypts;
     }
 
-    /** Whether a member has responded without a report. Called by the thread that calls {@link #update}. */
+    /**
+     * Whether a member runs etcd, and so has responded without a report. Called by the thread that calls
+     * {@link #update}.
+     */
     boolean hasEtcdPeer() {
         return hasEtcdPeer;
     }
@@ -87,9 +94,9 @@ final class WriterRole {
         return chosen && writing == null;
     }
 
-    /** Takes over the timelines of a peer. */
+    /** Merges the timelines that a peer reports, if the peer belongs to the same founding. */
     void learn(BackupHistory history) {
-        // A member that a restore has left behind responds under the same ID and URL.
+        // A member that was left out of a restore still responds under the same ID and URL, but has the old founding.
         if (history.getFounding() == host.founding().getAsLong()) {
             timelines.learn(history, host.status().term());
         }
@@ -173,7 +180,7 @@ final class WriterRole {
         if (told != null && (majority || nowNanos - firstToldNanos >= TELL_NANOS_MAX)) {
             announcedId = told.id();
         }
-        // A leader that misses one report has the same flags as before.
+        // If the leader did not respond, keep the previous answers of this term. Its flags cannot have changed.
         Poll before = answered;
         if (before == null || before.term() != poll.term() || leaderRow(rows).isPresent()) {
             answered = poll;
@@ -196,7 +203,8 @@ final class WriterRole {
         if (leads) {
             return fitness(own.get()) >= best;
         }
-        // A leader of an earlier release never gives way.
+        // A leader of an earlier release keeps writing even if another member is better equipped. It does not report
+        // that it can stand in, so it is not replaced.
         boolean needed = leaderRow(rows)
                 .filter(leader -> !leader.getReport().hasBackups()
                         || (backups(leader).getCanStandIn() && fitness(backups(leader)) < best))
@@ -206,7 +214,10 @@ final class WriterRole {
                         .isPresent();
     }
 
-    /** Ranks what a member's flags let it write. The bucket counts more than the archive. */
+    /**
+     * Ranks a member by what its flags let it write. A bucket counts more than an archive, and a member that lacks the
+     * key ranks lowest.
+     */
     private static int fitness(BackupStatus member) {
         return member.getKeyMissing()
                 ? 0
