@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link GuardMachine}, and keeps what it knows in the {@link DirectoryIdFile}. Raft takes no message while an ID
- * that was learned from a peer is not durable, and none after the member is refused. Thread-safe and non-blocking,
- * except for the duty, which writes the file.
+ * Runs a {@link GuardMachine}, and stores the IDs that it learns in the {@link DirectoryIdFile}. The guard holds back
+ * Raft's incoming messages while a learned ID is not yet durable, and for good once the member is refused. Thread-safe
+ * and non-blocking, except for the duty, which writes the file.
  */
 public final class DirectoryGuard implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryGuard.class);
@@ -44,12 +44,12 @@ public final class DirectoryGuard implements Duty {
     /** Guards the changes of the state, {@link #logged}, and holding and releasing the inbox. */
     private final Object lock = new Object();
 
-    /** The peers that are not admitted, which is logged once. */
+    /** The rejected peers that have been logged, so that each is logged only once. */
     private final Set<Long> logged = new HashSet<>();
 
     private volatile State state;
 
-    /** What the file has. Confined to the duty. */
+    /** The current content of the file. Confined to the duty. */
     private Content written;
 
     /**
@@ -78,12 +78,12 @@ public final class DirectoryGuard implements Duty {
         return state.known().ids();
     }
 
-    /** What this member presents to its peers. */
+    /** The text of this member's {@link DirectoryIds}, which it sends to its peers. */
     public String introduction() {
         return ids().toString();
     }
 
-    /** The random ID that tells this founding of the cluster from others with the same cluster ID; 0 for none yet. */
+    /** The random ID that distinguishes this founding from others with the same cluster ID; 0 if there is none yet. */
     public long founding() {
         return ids().founding();
     }
@@ -93,14 +93,17 @@ public final class DirectoryGuard implements Duty {
         return ids().directory();
     }
 
-    /** Whether the peer that presents this was never of this cluster, so that its member ID means nothing here. */
+    /**
+     * Whether the peer that sent this introduction belongs to another founding and was never a member of this cluster.
+     * Its member ID then says nothing about the member that has the same ID here.
+     */
     public boolean isForeign(String introduction) {
         DirectoryIds theirs = DirectoryIds.parse(introduction);
         DirectoryIds ours = ids();
         return theirs != null && ours.isForeignTo(theirs) && !ours.recognizes(theirs);
     }
 
-    /** Whether messages may be exchanged with the peer that presents this. Ask before delivering any of them. */
+    /** Whether messages may be exchanged with the peer that sent this introduction. Call it before delivering any. */
     public boolean admits(String introduction) {
         DirectoryIds theirs = DirectoryIds.parse(introduction);
         if (theirs == null) {
@@ -145,7 +148,7 @@ public final class DirectoryGuard implements Duty {
         }
     }
 
-    /** The member has been published through the log, and serves clients. */
+    /** Reports that the member has been published through the log, and now serves clients. */
     public void published() {
         handle(new Published(members.get()));
         wake.run();

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file with the {@link DirectoryIds} of a member. It lies in the directory of the log, because it stands for the
- * votes and entries there: whatever replaces the log removes it. It is replaced by a rename. Confined to one thread at
- * a time.
+ * The file with the {@link DirectoryIds} of a member. The directory ID vouches for the votes and entries in the WAL, so
+ * the file is in the WAL directory, and is removed whenever the WAL is replaced. Each update replaces the file by a
+ * rename. Confined to one thread at a time.
  *
  * <pre>
  * cluster &lt;hex&gt;
@@ -37,7 +37,9 @@ public final class DirectoryIdFile {
 
     private static final Pattern FIELDS = Pattern.compile("served (\\w+)\ndirectories (\\S+)\n");
 
-    /** @param served whether the member has served clients from this directory for a while, which takes a quorum */
+    /**
+     * @param served whether the member has served clients from this directory for a while, which requires a quorum
+     */
     public record Content(DirectoryIds ids, boolean served) {}
 
     private final Path directory;
@@ -71,7 +73,7 @@ public final class DirectoryIdFile {
         found = content;
     }
 
-    /** The IDs in the file beside this log if its member has served from it; otherwise empty. Changes nothing. */
+    /** The text of the IDs in this WAL directory if its member has served from it; otherwise empty. Changes nothing. */
     public static String servedIds(Path directory) throws IOException {
         Path file = directory.resolve(NAME);
         boolean readable = Files.exists(file) && Files.size(file) <= BYTES_MAX;
@@ -79,7 +81,7 @@ public final class DirectoryIdFile {
         return fields.find() && Boolean.parseBoolean(fields.group(1)) ? fields.group(2) : "";
     }
 
-    /** Gives the directory of a stopped member and its founding this new ID, durably. */
+    /** Durably gives a stopped member this new ID, as both its directory ID and its founding ID. */
     public static void refound(Path directory, MemberIdentity identity, long id) throws IOException {
         DirectoryIdFile file = new DirectoryIdFile(directory, identity, () -> id);
         file.write(new Content(file.found.ids().refounded(id), file.found.served()));
@@ -90,7 +92,7 @@ public final class DirectoryIdFile {
         return found.ids().directory();
     }
 
-    /** The content at the start. */
+    /** The content of the file when the member started. */
     Content found() {
         return found;
     }

@@ -9,11 +9,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The IDs of the data directories that one member knows: its own, and those of up to {@link #MEMBERS_MAX} members in
- * all, and the ID of its founding. The entry of a peer never changes. Immutable.
+ * The directory IDs that one member, the <i>owner</i>, knows: its own, those of its peers, and the ID of its founding.
+ * There are at most {@link #MEMBERS_MAX} entries. The entry of a peer never changes. Immutable.
  *
- * <p>The text is {@code member=directory} in hex for each, separated by commas. The owner comes first. The founding ID
- * is the entry of member 0, so releases that do not know it store it and pass it on.
+ * <p>The text has {@code member=directory} in hex for each entry, separated by commas, with the owner first. For
+ * example, {@code a1=7f,b2=3c,0=7f} says that the owner a1 has directory 7f, its peer b2 has directory 3c, and the
+ * founding ID is 7f. The founding ID is written as the entry of member 0, so that releases without founding IDs still
+ * store it and pass it on.
  */
 public final class DirectoryIds {
     /** Far more than a cluster has. */
@@ -22,7 +24,7 @@ public final class DirectoryIds {
     /** The key of the founding ID. No member has this ID. */
     private static final long FOUNDING = 0;
 
-    /** By member, in the order of the text. */
+    /** The directory IDs by member ID, in the order of the text. */
     private final Map<Long, Long> ids;
 
     private final String text;
@@ -60,7 +62,7 @@ public final class DirectoryIds {
         return owned && ids.size() == entries.length ? new DirectoryIds(ids) : null;
     }
 
-    /** Whether the owners of these texts would not admit each other. False if one is malformed. */
+    /** Whether the owners of these two texts would refuse to exchange messages. False if a text is malformed. */
     public static boolean conflict(String one, String other) {
         DirectoryIds first = parse(one);
         DirectoryIds second = parse(other);
@@ -69,7 +71,9 @@ public final class DirectoryIds {
                 && (first.isForeignTo(second) || first.contradicts(second) || second.contradicts(first));
     }
 
-    /** Whether the witness knows the owner of the other text by the directory that it has. */
+    /**
+     * Whether the witness knows the owner of the other text by its present directory ID, and the two do not conflict.
+     */
     public static boolean confirm(String witness, String other) {
         DirectoryIds known = parse(witness);
         DirectoryIds own = parse(other);
@@ -86,7 +90,7 @@ public final class DirectoryIds {
         return ids.values().iterator().next();
     }
 
-    /** Whether these IDs have a directory of the member. */
+    /** Whether these IDs include a directory ID for the member. */
     public boolean knows(long member) {
         return ids.containsKey(member);
     }
@@ -97,8 +101,12 @@ public final class DirectoryIds {
     }
 
     /**
-     * Whether the two owners are of different foundings. Members that have chosen an ID at the same time are not: they
-     * know a directory in common, and disagree about none.
+     * Whether the two owners belong to different foundings.
+     *
+     * <p>Different founding IDs do not prove that, because two members of one founding may each choose an ID before
+     * they hear of the other's choice. Such members know at least one directory in common, and disagree about none. For
+     * example, {@code a1=7f,b2=3c,0=7f} and {@code b2=3c,0=3c} belong to one founding, because they agree about b2.
+     * {@code b2=99,0=99} is foreign to both.
      */
     public boolean isForeignTo(DirectoryIds other) {
         if (founding() == 0 || other.founding() == 0 || founding() == other.founding()) {
@@ -111,7 +119,10 @@ public final class DirectoryIds {
                 || common.stream().anyMatch(member -> !Objects.equals(ids.get(member), other.ids.get(member)));
     }
 
-    /** Names the founding after the directory of one of these members. Those who know the same ones choose alike. */
+    /**
+     * Chooses the founding ID: the directory ID of the known member with the lowest member ID, among those that match.
+     * Members that know the same directories therefore choose the same founding ID.
+     */
     DirectoryIds founded(LongPredicate members) {
         long first = ids.keySet().stream()
                 .filter(members::test)
@@ -121,7 +132,8 @@ public final class DirectoryIds {
     }
 
     /**
-     * Gives the owner's directory and its founding this new ID. That makes it foreign to all who know the former one.
+     * Replaces both the owner's directory ID and the founding ID with this ID. The owner is then foreign to every
+     * member that knows its former directory ID.
      */
     DirectoryIds refounded(long id) {
         Map<Long, Long> changed = new LinkedHashMap<>(ids);
@@ -130,12 +142,14 @@ public final class DirectoryIds {
         return new DirectoryIds(changed).withFounding(id);
     }
 
-    /** Whether these IDs have the owner of the others with the directory that it has. */
+    /** Whether these IDs know the other owner by its present directory ID. */
     boolean recognizes(DirectoryIds other) {
         return knows(other.owner()) && !contradicts(other);
     }
 
-    /** Of two IDs for one founding, the lower one stays. Returns this object if nothing changes. */
+    /**
+     * Adopts this founding ID if there is none yet, or if it is the lower one. Returns this object if nothing changes.
+     */
     private DirectoryIds withFounding(long founding) {
         boolean wins = founding() == 0 ? ids.size() < MEMBERS_MAX : Long.compareUnsigned(founding, founding()) < 0;
         if (founding == 0 || !wins) {
@@ -146,18 +160,18 @@ public final class DirectoryIds {
         return new DirectoryIds(changed);
     }
 
-    /** Whether these IDs have the owner of the others with another directory than the one it has. */
+    /** Whether these IDs know the other owner by a directory ID other than its present one. */
     public boolean contradicts(DirectoryIds other) {
         Long known = ids.get(other.owner());
         return known != null && !known.equals(other.ids.get(other.owner()));
     }
 
     /**
-     * Adds the members that only the other IDs have, their owner first, as far as there is room, and their
-     * founding ID. The two must not be foreign to each other.
+     * Merges a peer's IDs into these. Entries for unknown members are added while there is room, beginning with the
+     * peer itself, and the lower founding ID wins. The two owners must not be foreign to each other.
      *
-     * @param wanted the members to add
-     * @param needed the members to add and to keep when these IDs are full, besides the two owners
+     * @param wanted the members whose entries may be added
+     * @param needed if these IDs are full, only the entries of these members and of the two owners are kept or added
      * @return this object if there is nothing to add
      */
     DirectoryIds with(DirectoryIds other, LongPredicate wanted, LongPredicate needed) {

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Admission</h2>
  *
- * Two members that meet present their {@link DirectoryIds}. Both see the same two lists, so both decide alike, without a
- * quorum. The first row that applies counts.
+ * Two members that meet send each other their {@link DirectoryIds}. Both see the same two lists, so both reach the same
+ * decision without a quorum. The first row that applies counts. The last column says what this member remembers about
+ * the peer, for the transitions below.
  *
  * <pre>
  * the two lists show that                                      verdict           the peer counts as
@@ -27,9 +28,14 @@ import org.jspecify.annotations.Nullable;
  * nothing is in conflict                                       ADMITTED
  * </pre>
  *
- * A member learns the IDs that an admitted peer knows, and nothing from the others. So a restored cluster stays clear of
- * the old one. The members that {@code --force-new-cluster} has left behind are of another founding, but their
- * directories are known, so they do not count as foreign. A member with that flag is never refused.
+ * A member learns IDs only from the peers that it admits, so a restored cluster takes over nothing from the old one.
+ * After {@code --force-new-cluster}, the former peers belong to another founding. They are not admitted, but they do
+ * not count as foreign, because their directories are still known. A member that runs with that flag is never refused.
+ *
+ * <p>For example, member C loses its disk and restarts with the same flags, so it is New and has a new directory ID.
+ * Its peer A still knows the old ID. A's verdict is PEER_ID_DIFFERS, and A ignores C. C's verdict is OWN_ID_DIFFERS,
+ * and C becomes Refused at once. If C had served from this directory before, it would only ignore A until a majority of
+ * the voters said the same, because a single peer may itself be out of date.
  *
  * <h2>Transitions</h2>
  *
@@ -56,21 +62,21 @@ import org.jspecify.annotations.Nullable;
  * {@link #step} checks these after each transition.
  *
  * <ol>
- *   <li>Refused is final, and admits nobody.
+ *   <li>Refused is final, and a refused member admits no peer.
  *   <li>The ID of the member's own directory never changes.
- *   <li>A peer that is not admitted changes no directory ID.
- *   <li>A directory that has served stays so, and only the end of a trial makes it so.
+ *   <li>Meeting a peer that is not admitted changes no ID.
+ *   <li>A directory counts as having served only from the end of its trial, and then does so for good.
  * </ol>
  */
 final class GuardMachine {
     /**
-     * How long a member serves before its directory counts as accepted. A member that founds a cluster alone is its own
-     * quorum; the members of the cluster that it has forgotten need this time to dial it.
+     * How long a member serves before its directory counts as accepted. An emptied member whose flags name only itself
+     * founds a new cluster and is its own quorum. Its former peers need this time to dial it, so that it is refused.
      */
     static final long TRIAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
-     * What a member knows of directories, and who disagrees. Both sets are sorted, and are never changed.
+     * The IDs that a member knows, and the peers that disagree with them. Both sets are sorted, and are never modified.
      *
      * @param peersWithOtherId the peers that know this member by another directory
      */
@@ -110,7 +116,7 @@ final class GuardMachine {
     /** The member must stop. */
     record Refused(Knowledge known, boolean hadServed) implements State {}
 
-    /** Each event has the membership that the member has applied. */
+    /** Each event carries the membership that the member has applied so far. */
     sealed interface Event {
         Cluster.View view();
     }
@@ -118,12 +124,12 @@ final class GuardMachine {
     /** A peer has presented its IDs. */
     record Met(DirectoryIds theirs, Cluster.View view) implements Event {}
 
-    /** The member has been published through the log, which takes a quorum. */
+    /** The member has been published through the log, which requires a quorum. */
     record Published(Cluster.View view) implements Event {}
 
     record Tick(long nowNanos, Cluster.View view) implements Event {}
 
-    /** What to do with the peer. IGNORED also stands for the events without one. */
+    /** What to do with the peer. Events that concern no peer have the verdict IGNORED. */
     enum Verdict {
         ADMITTED,
         OTHER_FOUNDING,
@@ -136,7 +142,9 @@ final class GuardMachine {
 
     private final boolean forced;
 
-    /** @param forced whether the member is forced to be a cluster of its own, and so is about to remove its peers */
+    /**
+     * @param forced whether {@code --force-new-cluster} is set, so that the member is about to remove its peers
+     */
     GuardMachine(boolean forced) {
         this.forced = forced;
     }
@@ -170,13 +178,15 @@ final class GuardMachine {
         }
         boolean removed = view.removed().contains(peer);
         boolean isMember = view.member(peer) != null;
-        // A new founding has the member IDs of the first one, which may have been removed since.
+        // Count removed members too: another founding with the same flags has the original member IDs, which this
+        // cluster may have removed since.
         boolean foreign = ours.isForeignTo(theirs) && !ours.recognizes(theirs) && (isMember || removed);
-        // A member that has never served may not have applied its membership yet.
+        // A member that has never served may not have applied its membership yet, so it believes any peer that is not
+        // known to be removed.
         boolean hasOtherId = theirs.contradicts(ours) && !removed && !forced && (isMember || !state.served());
         Verdict verdict = verdict(ours, theirs);
-        // The view may lag behind the log, and go back in a crash. So members are added before it has them, and are
-        // kept after their removal.
+        // The view may lag behind the log, and may go back after a crash. So learn IDs even for members that the view
+        // lacks, and keep the IDs of members that have been removed.
         DirectoryIds learned = verdict != Verdict.ADMITTED
                 ? ours
                 : ours.with(theirs, member -> !view.removed().contains(member), member -> view.member(member) != null);
@@ -211,7 +221,10 @@ final class GuardMachine {
         return known.peersOfOtherFounding().size() > Math.max(1, view.voters().size() / 2);
     }
 
-    /** The set is bounded by the members, since a peer that is none refuses only a member that has never served. */
+    /**
+     * Returns the set with the peer added or removed. The sets stay small: only present or removed members are added,
+     * except for a peer whose objection stops this member at once.
+     */
     private static Set<Long> with(Set<Long> peers, long peer, boolean contained) {
         if (peers.contains(peer) == contained) {
             return peers;
@@ -239,14 +252,14 @@ final class GuardMachine {
         if (endNanos != null) {
             return tick.nowNanos() - endNanos >= 0 ? new Accepted(trial.known()) : trial;
         }
-        // A learner is no part of the quorum that has accepted it.
+        // A learner needs no trial. It does not vote, so the quorum that has published it consists of other members.
         Member self = tick.view().member(trial.known().ids().owner());
         return new OnTrial(trial.known(), tick.nowNanos() + (self != null && self.learner() ? 0 : TRIAL_NANOS));
     }
 
     /**
-     * Waits for the directories of all members that were published. Any of them may have chosen already, and two
-     * choices count as one founding only if they have a directory in common.
+     * Chooses a founding ID once the directories of all published members are known. Any of those members may have
+     * chosen an ID already, and two choices count as one founding only if their lists have a directory in common.
      */
     private static State withFounding(State state, Cluster.View view) {
         DirectoryIds ours = state.known().ids();

@@ -8,8 +8,8 @@ import java.util.Collection;
 import java.util.stream.Collectors;
 
 /**
- * Other members know this one by another data directory, or are of another founding. It must stop, and can join them
- * only under a new member ID.
+ * Other members know this member by another data directory, or belong to another founding. This member must stop, and
+ * can join them only under a new member ID.
  */
 public final class RefusedDirectoryException extends Exception {
     private final boolean neverServed;
@@ -19,7 +19,7 @@ public final class RefusedDirectoryException extends Exception {
         this.neverServed = neverServed;
     }
 
-    /** Either side may hold the data that is wanted, so only a person can decide. */
+    /** For peers of another founding. Either side may hold the data that is wanted, so only the operator can decide. */
     RefusedDirectoryException(ServerConfig config, DirectoryIds ours, Collection<Long> peersOfOtherFounding) {
         super(foreignMessage(config, ours, peersOfOtherFounding), null, true, false);
         this.neverServed = false;
@@ -51,7 +51,7 @@ public final class RefusedDirectoryException extends Exception {
     }
 
     /**
-     * Whether the directory is new or restored: the member has not served from it for more than seconds, and not in
+     * Whether the directory is new or restored, and was refused before the end of its trial. False if the reason is
      * another founding.
      */
     public boolean neverServed() {

@@ -4,7 +4,10 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import java.util.List;
 
-/** With {@code --repair-empty-data-dir}: the member has no data, and its cluster does not expect a new member at its URLs. */
+/**
+ * The member has no data, although its cluster already runs and expects no new member at its URLs. Thrown with
+ * {@code --repair-empty-data-dir}.
+ */
 public final class EmptiedDirectoryException extends StartException {
     private final transient List<Member> members;
 

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Compares this member's store with those of the connected voters. Thread-safe; never blocks. */
+/** Compares the hash of this member's store with those of the connected voters. Thread-safe; never blocks. */
 public final class HashComparison {
     /** How long a peer may take to read its whole store. */
     public static final Duration LIMIT = Duration.ofMinutes(5);
@@ -33,13 +33,15 @@ public final class HashComparison {
     private long expiresNanos;
     private boolean running;
 
-    /** This member's hash in the last comparison, if that had no result. */
+    /** This member's hash in the last comparison, if that comparison reached no result; otherwise null. */
     private @Nullable HashKv undecided;
 
-    /** In how many comparisons in a row a voter has not reached the revision. */
+    /** The number of consecutive comparisons in which a voter had not yet reached the revision. */
     private int lagging;
 
-    /** @param voters asks the other connected voters, except for the one with this ID */
+    /**
+     * @param voters given a member ID, returns a way to ask the other connected voters except that member
+     */
     public HashComparison(
             MvccStore store, MemberStatus status, LongFunction<PeerHashes> voters, Executor executor, NanoClock clock) {
         this.store = store;
@@ -51,9 +53,10 @@ public final class HashComparison {
     }
 
     /**
-     * Why the stores are not known to be equal; null if they are. Starts a comparison unless there is a recent one.
+     * Returns null if the stores are known to be equal, and otherwise the reason to wait. Starts a comparison in the
+     * background unless there is a recent result.
      *
-     * @param repairedId the member under repair, which is not asked: reading its damage would end it
+     * @param repairedId the member under repair. It is not asked, because reading its damaged store would stop it.
      */
     public synchronized @Nullable Refusal difference(long repairedId) {
         if (!running && clock.nanos() - expiresNanos >= 0) {
@@ -75,19 +78,24 @@ public final class HashComparison {
         try {
             found = compare(others);
         } catch (KvException | RuntimeException e) {
-            // The store has moved on, or has failed and reported that itself.
+            // Try again later. Either a compaction has overtaken the hash, or the store has failed and has reported
+            // that itself.
             found = PENDING;
         }
         long now = clock.nanos();
         synchronized (this) {
             difference = found;
-            // Comparisons take at most a tenth of the time.
+            // Pause for nine times the duration, so that comparisons take at most a tenth of the time.
             expiresNanos = now + TimeUnit.SECONDS.toNanos(PENDING.equals(found) ? 1 : 10) + 9 * (now - begunNanos);
             running = false;
         }
     }
 
-    /** A new hash at each attempt might always be too new for a voter, or be compacted before the voter is asked. */
+    /**
+     * Chooses the hash to compare. A fresh hash at every attempt might never succeed: a lagging voter would never have
+     * reached its revision, and frequent compactions would discard it before the voters are asked. So the last hash is
+     * reused while a voter lags, and the hash of a compaction is preferred after an attempt without a result.
+     */
     private HashKv ownHash() throws KvException {
         HashKv last = undecided;
         if (last != null && lagging > 0) {
@@ -105,7 +113,8 @@ public final class HashComparison {
         lagging = 0;
         undecided = own;
         long revision = own.hashRevision();
-        // For a compacted revision, a peer would return the hash from before that compaction.
+        // If the revision is the compacted one, a peer would return its hash from before that compaction. So ask for
+        // the current revision (0) instead, and check below that it is the same.
         long asked = revision == own.compactRevision() ? 0 : revision;
         List<PeerHashes.Response> responses = others.at(asked);
         for (PeerHashes.Response voter : responses) {

@@ -4,11 +4,12 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * The reasons why a repair does not go on. Each has a sentence for the operator, which is also its encoding between
- * members. Members of other builds recognize {@link #NO_QUORUM} by its sentence, so that one must not change.
+ * The reasons why a repair cannot go on. Each has a sentence for the operator, and members also send each other that
+ * sentence in place of a code. Members of other builds recognize {@link #NO_QUORUM} by its sentence, so that sentence
+ * must not change.
  */
 public enum Obstacle {
-    // The member that asks finds these.
+    // Obstacles that the requesting member finds.
     NO_PEER("no peer that can replace a member responds"),
     NO_OTHER_MEMBER("this member knows no other member"),
     VOLUME_MAY_BE_MISSING(
@@ -23,7 +24,7 @@ public enum Obstacle {
     DIRECTORY_IS_LINK("%s is a link"),
     DIRECTORY_IS_FIXED("%s cannot be renamed; it may be a mount point: %s"),
 
-    // The peer that was asked finds these.
+    // Obstacles that the responding peer finds.
     NO_QUORUM("no quorum without this member: %s"),
     NO_HEALTHY_QUORUM("no healthy quorum without this member: %s of %s voters have been connected for %s, and %s are"
             + " needed"),
@@ -48,7 +49,10 @@ public enum Obstacle {
     VOTER_LAGS("member %s does not reach revision %s; see docs/operations.md#corrupt"),
     PROPOSAL_FAILED("a proposal of the peer has failed: %s"),
 
-    /** A peer's report about its own files or audit, or a sentence of another build. It only makes a repair wait. */
+    /**
+     * Any other reason: a problem with a peer's own files or audit, or an unknown sentence from another build. The
+     * repair waits, and no other decision depends on it.
+     */
     OTHER("%s");
 
     private static final String PLACEHOLDER = "%s";

@@ -8,10 +8,10 @@ import dev.cairn.member.membership.Member;
  * @param text the sentence for the operator
  */
 public record Refusal(Obstacle obstacle, String text) {
-    /** Stands in responses that refuse nothing. */
+    /** The placeholder in responses that refuse nothing. */
     public static final Refusal NONE = Obstacle.OTHER.with("");
 
-    /** Whether the peers may need the member that has asked for their quorum. */
+    /** Whether the peers may need the requesting member to form a quorum. */
     boolean lacksQuorum() {
         return obstacle == Obstacle.NO_QUORUM || obstacle == Obstacle.NO_PEER;
     }

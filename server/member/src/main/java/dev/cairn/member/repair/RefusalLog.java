@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs why a repair waits: each new reason at once, and the same one once a minute. One thread reports. */
+/** Logs why a repair waits. A new reason is logged at once, and an unchanged one once a minute. One thread reports. */
 final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
     private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -12,7 +12,7 @@ final class RefusalLog {
     private volatile String latest = "asking the peers";
     private long loggedNanos;
 
-    /** Thread-safe. */
+    /** The latest reason, as a sentence. Any thread. */
     String latest() {
         return latest;
     }

@@ -23,12 +23,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round in which a member asks for its replacement, with a request of each {@link Mode}. It goes on only if each
- * connected voter would grant the request, and has a sound store with the same hash, since any of them may have to send
- * that store. Touches no file. Confined to one thread.
+ * One round of requests in which a member asks its peers to replace it. Touches no file. Confined to one thread.
+ *
+ * <p>The round has one phase for each {@link Mode}. It sends CHECK to all peers, COMPARE to one of them, and then
+ * REPLACE to that one. It goes on to the next phase only if every connected voter would grant the request and has a
+ * sound store with the same hash, because any of them may have to send its store to the successor.
  */
 public final class Repair {
-    /** Carries requests. No method blocks, and each calls {@code reply} once, within a time limit, on any thread. */
+    /**
+     * Sends requests to peers. No method blocks, and each calls {@code reply} once, within a time limit, on any thread.
+     */
     public interface Transport {
         /** @param reply receives null if the peer does not respond */
         void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply);
@@ -47,29 +51,35 @@ public final class Repair {
     private final Transport transport;
     private final List<String> ownUrls;
 
-    /** All members ask in the same order, so that two of them usually meet at one peer. */
+    /**
+     * The peers' URLs, sorted. All members ask in the same order, so two members that need a repair usually ask the
+     * same peer, which serves one at a time.
+     */
     private final SortedSet<String> peers;
 
     private final Deque<String> unasked = new ArrayDeque<>();
     private final Map<String, ReplaceResponse> answers = new TreeMap<>();
-    /** The connected voters, as the peers that are ready report them. */
+    /** The connected voters, as reported by the peers that responded with READY. */
     private final Set<Member> voters = new LinkedHashSet<>();
 
     private Mode mode = Mode.CHECK;
     private boolean idIsRemoved;
     private @Nullable ReplaceResponse outcome;
 
-    /** Null while a request is in flight. */
+    /** The next step of the round; null while a request is in flight. */
     private volatile @Nullable Runnable next;
 
-    /** @param directoryIds those of the files if they have served; otherwise empty */
+    /**
+     * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
+     * @param serving whether the member still serves, in which case the round ends after the dry runs
+     */
     Repair(ServerConfig config, RepairRecord record, String directoryIds, boolean serving, Transport transport) {
         this.config = config;
         this.record = record;
         this.directoryIds = directoryIds;
         this.transport = transport;
         this.serving = serving;
-        // The URLs that the cluster has differ from the flags after a member update.
+        // Prefer the recorded URLs to the flags, because a member update changes only the URLs that the cluster knows.
         ownUrls = record.members().stream()
                 .filter(member -> member.id() == record.identity().memberId())
                 .findFirst()
@@ -82,7 +92,10 @@ public final class Repair {
         next = isOutdated() || (!serving && directoryIds.isEmpty()) ? () -> proveUrl(0) : this::ask;
     }
 
-    /** Returns the outcome; null until there is one. A member that serves gets READY in place of its replacement. */
+    /**
+     * Runs the steps that are due, and returns the outcome; null until there is one. For a member that still serves,
+     * the best outcome is READY.
+     */
     @Nullable
     ReplaceResponse advance() {
         for (Runnable step = next; step != null; step = next) {
@@ -131,11 +144,13 @@ public final class Repair {
     }
 
     private void decide() {
-        // A peer that says WAIT may know better than one that says REMOVED.
+        // The order of the kinds prefers WAIT to REMOVED, because the peer that says REMOVED may not know that a repair
+        // has removed this member.
         ReplaceResponse best = answers.values().stream()
                 .min(Comparator.comparing(ReplaceResponse::kind))
                 .orElse(null);
-        // Earlier releases know no dry run, but may grant the request.
+        // A peer of an earlier release does not know dry runs, but may grant the request itself. Only a stopped member
+        // whose directory is not outdated goes on without a dry run.
         if (best == null || (best.kind() == Kind.UNKNOWN && (mode != Mode.CHECK || serving || isOutdated()))) {
             postpone(Obstacle.NO_PEER.with());
         } else if (best.kind() == Kind.UNKNOWN) {
@@ -166,7 +181,7 @@ public final class Repair {
             }
         }
         answers.values().removeIf(answer -> answer.kind() != Kind.READY);
-        // A voter if possible, because the peer compares its own store too.
+        // Prefer a voter for COMPARE, because the peer's own store is the one that the others are compared with.
         Comparator<String> votersFirst =
                 Comparator.comparing(url -> voters.stream().noneMatch(voter -> voter.hasAnyOf(List.of(url))));
         proceed(Mode.COMPARE, Set.of(Collections.min(answers.keySet(), votersFirst)));
@@ -179,7 +194,10 @@ public final class Repair {
         ask();
     }
 
-    /** Without the current files, only its address tells the member from a stray process with its settings. */
+    /**
+     * Checks that one of the member's peer URLs leads to this process. If the directory is empty or outdated, nothing
+     * else distinguishes the real member from a stray process with the same flags.
+     */
     private void proveUrl(int index) {
         if (index == ownUrls.size()) {
             postpone(Obstacle.URL_OF_OTHER_PROCESS.with(String.join(",", ownUrls)));

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of a repair. Used by one thread at a time, which holds the lock of the data directory. Every change
- * is durable when its method returns. The simulation overrides methods.
+ * The files of a repair. Used by one thread at a time, which holds the lock of the data directory. Every change is
+ * durable when its method returns. The class is not final, because the simulation overrides some methods.
  *
  * <pre>
  * &lt;data-dir&gt;/member/
@@ -40,7 +40,10 @@ public class RepairFiles {
     private static final String SET_ASIDE = "set-aside";
     private static final String CONTAINED = "contained";
 
-    /** What etcdutl recover has kept is the only copy of an earlier cluster. */
+    /**
+     * The entries that are not set aside. They include the files that etcdutl recover has kept, which are the only copy
+     * of an earlier cluster.
+     */
     private static final String STAYING = "lock|repair\\.json|set-aside.*|before-recover-.*";
 
     /** Room for a few log segments. */
@@ -77,7 +80,7 @@ public class RepairFiles {
         RegularFiles.replace(member.resolve(RECORD), RepairFormat.encode(record));
     }
 
-    /** The directory IDs beside the log if the member has served from it; otherwise empty. */
+    /** The directory IDs in the WAL directory if the member has served from it; otherwise empty. */
     public String servedIds() throws IOException {
         return DirectoryIdFile.servedIds(wal);
     }
@@ -86,7 +89,10 @@ public class RepairFiles {
         return !WalDirectory.exists(wal) && list(member.resolve("lmdb")).isEmpty();
     }
 
-    /** Why the files could not be set aside; null if they could. A rename never leaves its mount, so one is tried. */
+    /**
+     * Why the files could not be set aside; null if they could. A rename cannot cross a mount point, so this tries to
+     * rename a probe file out of each directory.
+     */
     @Nullable
     Refusal moveRefusal() {
         for (Path directory : List.of(wal, member.resolve("lmdb"), member.resolve("snap"))) {
@@ -110,7 +116,9 @@ public class RepairFiles {
         return null;
     }
 
-    /** As {@link #moveRefusal}, for a member that serves: there must be room for a snapshot and the new store. */
+    /**
+     * Like {@link #moveRefusal}, for a member that still serves. It also requires room for a snapshot and a new store.
+     */
     @Nullable
     Refusal stopRefusal(long snapshotBytes) throws IOException {
         long bytes = snapshotBytes + bytes(member.resolve("lmdb")) + SPARE_BYTES;
@@ -150,7 +158,10 @@ public class RepairFiles {
         }
     }
 
-    /** If the target exists, it was moved before a crash, and the start after it has created an empty directory. */
+    /**
+     * Moves one entry. If the target exists, the entry was already moved before a crash. The source is then only an
+     * empty directory that a later start has created, and is deleted.
+     */
     private static void move(Path source, Path target) throws IOException {
         FailPoint.REPAIR_BEFORE_SET_ASIDE.hit();
         if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
@@ -161,8 +172,8 @@ public class RepairFiles {
     }
 
     /**
-     * Deletes the store that was set aside if the disk has no room for two more of its size: a store that is received
-     * needs that much, and so does a later defragmentation. The log stays.
+     * Deletes the store that was set aside, if it is deletable and the disk has no room for two more of its size.
+     * Receiving a store needs that much room, and so does a later defragmentation. The old WAL is kept.
      */
     void makeRoom() throws IOException {
         Path store = aside.resolve("lmdb");
@@ -193,7 +204,7 @@ public class RepairFiles {
         return bytes;
     }
 
-    /** Deletes what a crash has left of the new store before there was a new log. Only for the step JOINING. */
+    /** Deletes a partial new store, left by a crash before the new WAL was created. Only for the step JOINING. */
     public void deleteNewStore(Path store) throws IOException {
         for (Path file : list(store)) {
             delete(file);

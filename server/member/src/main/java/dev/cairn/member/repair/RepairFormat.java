@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The messages and the record of a repair as JSON. IDs are hexadecimal, members are in {@link MemberFormat}, and unknown
- * fields are ignored. Stateless.
+ * The messages and the record of a repair as JSON. IDs are hexadecimal, members are in {@link MemberFormat}, and
+ * unknown fields are ignored. Stateless.
  *
  * <pre>
  * request  {"clusterID":"..","memberID":"..","name":"..","peerURLs":[".."],"replica":false,"process":".."}

@@ -7,11 +7,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The IDs of the members that repairs add. Stateless.
+ * Derives the IDs of the members that repairs add. Stateless.
  *
- * <p>The n-th repair of a voter in a cluster always gets the same ID, and a peer proposes it only after the learner of
- * the repair before has been promoted or removed. Two peers that begin a repair at once therefore propose the same ID,
- * and every member, also etcd, refuses the second proposal when it applies it. So at most one such learner exists.
+ * <p>The n-th repair of a voter in a cluster always gets the same ID, and a peer proposes that ID only after the
+ * learner of the previous repair has been promoted or removed. So at most one such learner exists, without any lock.
+ *
+ * <p>For example, peers A and B begin to repair two different voters at the same moment, after three earlier repairs.
+ * Both propose a learner with the ID of the fourth repair. Every member, even one that runs etcd, applies the first
+ * proposal and refuses the second, because the ID exists by then.
  */
 public final class RepairIds {
     private RepairIds() {}

@@ -5,13 +5,14 @@ import java.util.Arrays;
 /**
  * Why a member asks for its replacement. Decisions use the cause, never the text. Immutable.
  *
- * @param text the sentence for the operator, which is also the encoding of the cause in {@code repair.json}
+ * @param text the sentence for the operator. {@code repair.json} stores only this sentence, and the cause is recovered
+ *     from it.
  */
 public record RepairReason(Cause cause, String text) {
-    /** Stands in a record without a request. */
+    /** The placeholder in a record that has no request. */
     public static final RepairReason NONE = damage("");
 
-    /** The sentences are stored, so they must not change. */
+    /** The sentences are stored in {@code repair.json}, so they must not change. */
     public enum Cause {
         /** The files fail their own checksums. The text says where. */
         DAMAGED(""),
@@ -19,9 +20,15 @@ public record RepairReason(Cause cause, String text) {
         EMPTY("the data directory is empty, but the cluster already runs"),
         /** The directory has never served, and the peers know the member by another one. */
         NEW_AND_REFUSED("the peers refuse this new directory"),
-        /** The directory has never served, and its member ID is removed or has acknowledged entries that it lacks. */
+        /**
+         * The directory has never served. Its member ID has been removed, or has acknowledged entries that the
+         * directory lacks.
+         */
         NEW_AND_LEFT_BEHIND("the cluster has left this new directory behind"),
-        /** The files are sound and have served, but their member ID is removed or has acknowledged later entries. */
+        /**
+         * The files are sound and have served. But their member ID has been removed, or has acknowledged entries that
+         * the files lack.
+         */
         OUTDATED("the directory is an older copy, or its member ID has been removed");
 
         private final String sentence;

@@ -9,7 +9,8 @@ import java.util.List;
  * crash. Immutable.
  *
  * @param reason why the latest repair has begun
- * @param identity the member's IDs, from SETTING_ASIDE on the new ones; both are 0 if they are not known
+ * @param identity the cluster ID and the member ID; both are 0 if they are not known. From the step SETTING_ASIDE on,
+ *     the member ID is that of the successor.
  * @param members this member and the others; empty if they are not known
  */
 public record RepairRecord(Step step, RepairReason reason, MemberIdentity identity, List<Member> members) {
@@ -21,7 +22,10 @@ public record RepairRecord(Step step, RepairReason reason, MemberIdentity identi
     public enum Step {
         /** The member starts with the files that it has. */
         NONE,
-        /** The member has asked, and may have been removed. Its files are in place, and each start tries them. */
+        /**
+         * The member has asked for its replacement, and may have been removed. Its files are in place, and each start
+         * tries to open them.
+         */
         ASKING,
         /** The cluster has a new ID for the member. Some of the old files may still be in place. */
         SETTING_ASIDE,

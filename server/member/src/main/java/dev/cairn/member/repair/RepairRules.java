@@ -11,14 +11,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a member may be replaced now. The rules hold whatever {@code --strict-reconfig-check} says. Immutable
- * and thread-safe.
+ * Decides whether a member may be replaced now. The rules apply regardless of {@code --strict-reconfig-check}.
+ * Immutable and thread-safe.
  */
 final class RepairRules {
     /** How long a voter must have been connected to count as healthy, as in the strict check. */
     private static final Duration HEALTHY = Duration.ofSeconds(5);
 
-    /** How long a removed member keeps its turn. After that it may be gone for good, and must not hold up others. */
+    /**
+     * For this long after a repair has removed a member, no other member is removed until the successor is added. After
+     * that the removed member may be gone for good, and must not block other repairs.
+     */
     private static final Duration TURN = Duration.ofSeconds(30);
 
     /** The pauses after a member's first to fourth repair within the window. A sixth repair is refused. */
@@ -47,7 +50,10 @@ final class RepairRules {
                 .toList();
     }
 
-    /** Why the member may not be removed now; null if it may. It is never removed unless a successor could follow. */
+    /**
+     * Why the member may not be removed now; null if it may. A member is removed only if a successor could be added
+     * afterwards.
+     */
     @Nullable
     Refusal removalRefusal(Cluster.View view, Member old, boolean mayBeConnected) {
         if (!mayBeConnected && peers.isActive(old.id())) {
@@ -62,7 +68,7 @@ final class RepairRules {
         return refusal != null ? refusal : repeatRefusal(view, old);
     }
 
-    /** Why no successor of this member, which may be removed already, may be added now; null if one may. */
+    /** Why a successor of this member may not be added now; null if it may. The member may already be removed. */
     @Nullable
     Refusal successorRefusal(Cluster.View view, Member old) {
         long sinceNanos = host.clock().nanos() - HEALTHY.toNanos();
@@ -101,7 +107,10 @@ final class RepairRules {
         return ages.get(0).compareTo(pause) < 0 ? Obstacle.REPAIRED_RECENTLY.with(GoDuration.format(pause)) : null;
     }
 
-    /** The time is that of another machine. One that lies in the future must not block for ever. */
+    /**
+     * The age of a repair, which another machine's clock has dated. The absolute value is used, so that a time far in
+     * the future does not block repairs until then.
+     */
     private Duration age(Replaced repair) {
         return Duration.ofMillis(host.wallClockMillis() - repair.atMillis()).abs();
     }

@@ -6,17 +6,23 @@ import java.util.List;
 /**
  * A member's request for its own replacement. It may be repeated, and sent to any peer. Immutable.
  *
- * @param identity that of the files that are to be replaced; both IDs are 0 if the member does not know them
+ * @param identity the IDs under which the member has run so far; both are 0 if the member does not know them
  * @param replica whether the successor is to stay a learner in any case
- * @param process the random token that the sender serves at its peer URLs; empty from builds that serve none
+ * @param process the random token that the sender serves at its peer URLs; empty if its build has no such token
  */
 public record ReplaceRequest(
         MemberIdentity identity, String name, List<String> peerUrls, boolean replica, Mode mode, String process) {
-    /** In the order in which a member sends them. The first two are dry runs, during which it may still serve. */
+    /**
+     * The modes, in the order in which a member sends them. The first two are dry runs, during which the member may
+     * still serve.
+     */
     public enum Mode {
         /** The peer checks the rules and its own files, and dials the member. */
         CHECK,
-        /** It also compares the voters' hashes. That would end a damaged voter, so all must have passed CHECK. */
+        /**
+         * The peer also compares the voters' hashes. Hashing a damaged store would stop that voter, so all voters must
+         * have passed CHECK first.
+         */
         COMPARE,
         REPLACE
     }

@@ -7,11 +7,12 @@ import java.util.List;
 /**
  * A peer's response to a {@link ReplaceRequest}. Immutable.
  *
- * @param refusal for WAIT and REMOVED: why
- * @param identity for IDENTIFIED and JOIN: the IDs of the member that has asked
- * @param members for IDENTIFIED and JOIN: that member and all others. For READY: the other connected voters
- * @param directoryIds what the peer knows of data directories; may be empty
- * @param idIsRemoved for WAIT: whether the peer has applied the removal of the ID in the request
+ * @param refusal for WAIT and REMOVED, the reason
+ * @param identity for IDENTIFIED and JOIN, the IDs that the requesting member is to use
+ * @param members for IDENTIFIED and JOIN, all members including the requesting one; for READY, the connected voters
+ *     without the requesting member
+ * @param directoryIds the directory IDs that the peer knows; may be empty
+ * @param idIsRemoved for WAIT, whether the peer has applied the removal of the ID in the request
  */
 public record ReplaceResponse(
         Kind kind,
@@ -22,13 +23,13 @@ public record ReplaceResponse(
         boolean idIsRemoved) {
     public static final ReplaceResponse UNKNOWN = of(Kind.UNKNOWN, Refusal.NONE);
 
-    /** Of the responses in one round, the first kind counts. */
+    /** The kinds of response. If peers respond differently in one round, the kind that is listed first counts. */
     public enum Kind {
         /** The cluster knows the member by this ID. It must record the ID and ask again with it. */
         IDENTIFIED,
-        /** The old ID is removed, and this one waits for an empty data directory. */
+        /** The old ID is removed. The member is to join under the ID in the response, with an empty data directory. */
         JOIN,
-        /** To a dry run: the peer would grant the request, and has verified its store. */
+        /** The dry run has passed: the peer would grant the request, and has verified its store. */
         READY,
         /** The peer cannot grant the request now. */
         WAIT,
@@ -42,7 +43,7 @@ public record ReplaceResponse(
         members = List.copyOf(members);
     }
 
-    /** Returns this response from a peer that has applied the removal of the ID, and knows these directories. */
+    /** Returns this response, marked to say that the old ID is removed, and with these directory IDs. */
     ReplaceResponse afterRemoval(String knownDirectories) {
         return new ReplaceResponse(kind, refusal, identity, members, knownDirectories, true);
     }

@@ -17,8 +17,12 @@ import org.jspecify.annotations.Nullable;
  * Decides how a healthy peer serves one {@link ReplaceRequest}, whether it leads or not. It is a function from a state
  * and an event to the next state, which says what {@link Replacements} does next. Immutable.
  *
- * <p>Before each change the peer confirms its membership with a quorum, and derives the change from that alone. So it
- * keeps nothing between requests, and any peer continues what another has begun.
+ * <p>Before each change, the peer confirms its view of the membership with a quorum, and derives the change from that
+ * view alone. So it keeps no state between requests, and any peer can continue what another has begun.
+ *
+ * <p>For example, peer A removes the old ID and then crashes. The member repeats its request to peer B. B finds the old
+ * ID as a <i>vacancy</i>, and adds the learner. B then confirms again, finds a member at the same URLs that has never
+ * started, and responds with JOIN.
  *
  * <h2>Transitions</h2>
  *
@@ -61,10 +65,11 @@ import org.jspecify.annotations.Nullable;
  *   other URLs
  * </pre>
  *
- * The rules ({@link RepairRules}) are: the other voters are a quorum and have been connected for 5 s; no other repair is
- * under way; a learner has room; the member was not repaired just before; for REPLACE, it is disconnected. The peer's
- * own store must also be verified, and for COMPARE the hashes of the other voters must be equal. A member sends REPLACE
- * only after every connected voter has passed CHECK, and one has passed COMPARE ({@link Repair}).
+ * The {@link RepairRules} require that the other voters form a quorum and have been connected for 5 s, that no other
+ * repair is under way, that {@code --max-learners} allows another learner, and that the member was not repaired just
+ * before. For REPLACE, the member must also be disconnected. In addition, the peer must have verified its own store,
+ * and for COMPARE the hashes of the other voters must be equal. A member sends REPLACE only after every connected voter
+ * has passed CHECK, and one has passed COMPARE ({@link Repair}).
  *
  * <h2>Invariants</h2>
  *
@@ -73,7 +78,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A dry run proposes nothing.
  *   <li>Only the ID in the request is removed, and never the peer's own.
- *   <li>Alarms are ended, a learner is added and JOIN is sent only after the removal of that ID has been applied.
+ *   <li>Alarms are disarmed, a learner is added and JOIN is sent only after the removal of that ID has been applied.
  *   <li>No learner is added and no JOIN is sent while the old ID has an alarm.
  * </ol>
  */
@@ -86,14 +91,19 @@ final class ReplacementMachine {
     /** @param ready the response if one of the URLs leads to the member */
     record Dialling(List<String> urls, ReplaceResponse ready) implements State {}
 
-    /** @param old has no client URLs, and is a learner only if its successor is to stay one */
+    /**
+     * @param old the member to remove, as the removal records it: without client URLs, and marked as a learner only if
+     *     its successor is to stay a learner
+     */
     record Removing(Member old) implements State {}
 
     record Disarming(AlarmType alarm) implements State {}
 
     record Adding(Member learner) implements State {}
 
-    /** @param isObjection whether the sender is not who it claims to be, which the peer logs */
+    /**
+     * @param isObjection whether the sender has failed to show that it is the member; the peer logs such requests
+     */
     record Answered(ReplaceResponse response, boolean isObjection) implements State {}
 
     sealed interface Event {}
@@ -116,7 +126,7 @@ final class ReplacementMachine {
         @Nullable
         Refusal refusal(Cluster.View view, Member old);
 
-        /** The connected voters other than this member. */
+        /** The connected voters, except for the member {@code old}. */
         List<Member> sources(Cluster.View view, Member old);
 
         String directoryIds();
@@ -203,7 +213,8 @@ final class ReplacementMachine {
     private State forMember(Cluster.View view, Member old) {
         if (isDryRun()) {
             ReplaceResponse ready = response(Kind.READY, view, old);
-            // A member can vote over the connections that it opens itself, but a store is sent to its peer URL.
+            // Dial the member, even if it is connected. A member can vote over connections that it opens itself, but
+            // its successor receives the store at the peer URL.
             boolean dials = request.mode() == Mode.CHECK && !request.process().isEmpty();
             return dials ? new Dialling(old.peerUrls(), ready) : new Answered(ready, false);
         }
@@ -216,13 +227,13 @@ final class ReplacementMachine {
             return new Answered(response(Kind.READY, view, old), false);
         }
         if (!alarms.isEmpty()) {
-            // An alarm stops the whole cluster, and nobody would end one whose member has left.
+            // An alarm affects the whole cluster, and nobody else would disarm the alarm of a removed member.
             return new Disarming(alarms.get(0));
         }
         long id = old.learner() || request.replica()
                 ? RepairIds.forLearner(old.id())
                 : RepairIds.forVoter(local.clusterId(), view);
-        // The learner publishes its name itself: a member with a name counts as started.
+        // Add the learner without a name, because a member with a name counts as started. It publishes its name later.
         return new Adding(new Member(id, old.peerUrls(), true, "", List.of()));
     }
 
@@ -243,7 +254,7 @@ final class ReplacementMachine {
                 .orElse(null);
     }
 
-    /** Why the sender is not this member; null if it is. */
+    /** Why the sender cannot be accepted as this member; null if it can. */
     private @Nullable Refusal objection(Cluster.View view, Member subject) {
         String label = RepairRules.label(subject);
         if (subject.id() == local.memberId()) {
@@ -255,7 +266,10 @@ final class ReplacementMachine {
         return checks.isSender(named(view, subject)) ? null : Obstacle.OTHER_CERTIFICATE.with(label);
     }
 
-    /** A successor has no name until it starts, but its certificate may show only the name of its predecessor. */
+    /**
+     * Gives a successor that has not started the name of its predecessor, for the check of the certificate. The
+     * successor has no name of its own yet, and the certificate may identify it only by name.
+     */
     private static Member named(Cluster.View view, Member subject) {
         if (subject.started()) {
             return subject;

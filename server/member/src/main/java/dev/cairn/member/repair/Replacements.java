@@ -44,11 +44,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The side of a repair that a healthy peer runs: it removes the member that asks, ends its alarms, and adds a learner in
- * its place. This class turns away requests that need no look at the log, and runs a {@link ReplacementMachine} for
- * each of the others.
+ * The side of a repair that a healthy peer runs: it removes the requesting member, disarms its alarms, and adds a
+ * learner in its place. This class refuses the requests that it can judge without a quorum, and runs a
+ * {@link ReplacementMachine} for each of the others.
  *
- * <p>Thread-safe; never blocks. It serves one request at a time, besides dry runs, and tells others to wait.
+ * <p>Thread-safe; never blocks. It serves one REPLACE request at a time, and tells other senders to wait. Dry runs are
+ * not limited.
  */
 public final class Replacements {
     private static final Logger LOG = LoggerFactory.getLogger(Replacements.class);
@@ -73,9 +74,12 @@ public final class Replacements {
             Host host,
             RepairMetrics metrics) {}
 
-    /** What lies outside the member's core. Thread-safe; never blocks. */
+    /** The services that repairs need from outside the member's core. Thread-safe; never blocks. */
     public interface Host {
-        /** Why this member cannot take part in a replacement now, above all by sending its store; null if it can. */
+        /**
+         * Why this member cannot take part in a replacement now, for example because its store is not verified; null if
+         * it can.
+         */
         @Nullable
         String replacementRefusal();
 
@@ -122,7 +126,8 @@ public final class Replacements {
         } else if (!parts.status().hasLeader()) {
             serving.refuse(Obstacle.NO_QUORUM.with("the peer has no leader"));
         } else if (connected <= view.voters().size() / 2) {
-            // A read would wait for its timeout, while the member that asks may be needed for the quorum.
+            // Refuse at once. A linearizable read would wait until its timeout, while the requesting member stays
+            // stopped although the quorum may need it.
             serving.refuse(
                     Obstacle.NO_QUORUM.with(connected + " of " + view.voters().size() + " voters are connected"));
         } else if (!parts.config().allowReplacements()) {
@@ -255,7 +260,10 @@ public final class Replacements {
             send(ReplaceResponse.of(Kind.WAIT, refusal));
         }
 
-        /** A removal that this peer has applied is committed, so the peer can report it without a quorum. */
+        /**
+         * Sends the response. A WAIT also says whether the old ID is removed. That needs no quorum, because a removal
+         * that this peer has applied is committed.
+         */
         private void send(ReplaceResponse response) {
             boolean removed = response.kind() == Kind.WAIT
                     && parts.cluster().view().removed().contains(oldId);

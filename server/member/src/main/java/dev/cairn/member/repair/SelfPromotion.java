@@ -17,11 +17,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The last step of a repair: the learner that has replaced a voter proposes its own promotion. That needs no user's
- * token and works with any leader. Other learners are left alone. Thread-safe; never blocks.
+ * token, and works with any leader. Other learners are not promoted. Thread-safe; never blocks.
  *
- * <p>The learner has caught up when a linearizable read takes less than an election timeout: it then applies what is
- * committed no later than that. Its hash must then equal that of every connected voter: otherwise it has copied a
- * store that differs, and would give it a majority.
+ * <p>The learner has caught up when a linearizable read takes no longer than an election timeout, because such a read
+ * waits until the learner has applied everything that was committed. Its hash must then equal that of every connected
+ * voter. Otherwise it may have copied a wrong store, and promoting it could give that store a majority.
  */
 public final class SelfPromotion {
     private static final Logger LOG = LoggerFactory.getLogger(SelfPromotion.class);

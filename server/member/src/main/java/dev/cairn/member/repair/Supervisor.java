@@ -57,8 +57,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link SupervisorMachine}: it turns what the member, the files and the peers do into events, and performs the
- * actions. It decides nothing. Confined to one thread, except for {@link #waitingFor}.
+ * Runs a {@link SupervisorMachine}. It observes the member, its files and its peers, passes the observations to the
+ * machine as events, and performs the resulting actions. All decisions are the machine's. Confined to one thread,
+ * except for {@link #waitingFor}.
  */
 public final class Supervisor implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
@@ -66,20 +67,24 @@ public final class Supervisor implements Duty {
     private static final long TICK_NANOS = 3 * SECOND;
     private static final long ROUND_POLL_NANOS = SECOND / 50;
 
-    /** The term of the entries that founders write before there is a leader. */
+    /** The term of the entries that the initial members write before there is a leader. */
     private static final long FOUNDING_TERM = 1;
 
     /** Where the member runs: in a process, in an application or in the simulation. */
     public interface Host {
         Run start() throws IOException, StartException, InterruptedException;
 
-        /** Locks the data directory while no member runs. @param listens whether to answer at the peer URLs */
+        /**
+         * Locks the data directory while no member runs.
+         *
+         * @param listens whether to answer at the peer URLs
+         */
         Pause pause(boolean listens) throws IOException, StartException, InterruptedException;
 
         RepairMetrics metrics();
     }
 
-    /** The time between two runs. */
+    /** What the host holds open between two runs of the member. Closing {@code end} releases it. */
     public record Pause(Repair.Transport transport, Closeable end) {}
 
     /**
@@ -109,10 +114,10 @@ public final class Supervisor implements Duty {
     private final RefusalLog refusals = new RefusalLog();
     private SupervisorState state = new Closed(null);
 
-    /** Equals {@code repair.json}. */
+    /** The current content of {@code repair.json}. */
     private RepairRecord record = RepairRecord.NONE;
 
-    // What the actions have opened. At most one of the first two is set.
+    // The resources that the actions have opened. At most one of run and pause is set.
     private @Nullable Run run;
     private @Nullable Pause pause;
     private @Nullable Repair round;
@@ -133,7 +138,7 @@ public final class Supervisor implements Duty {
         }
     }
 
-    /** False if this failure of a running member is certain to end it. */
+    /** Whether this failure of a running member may lead to a repair. If not, the member is certain to exit. */
     public static boolean mayRepair(ServerConfig config, Throwable failure) {
         Fault fault = faultOf(failure);
         return SupervisorMachine.Settings.of(config).repairs() && fault != Fault.OTHER;
@@ -150,12 +155,15 @@ public final class Supervisor implements Duty {
         return isNew ? Fault.REFUSED_AS_NEW : Fault.OTHER;
     }
 
-    /** Whether a store holds data at its start. If it has never served, an operator has restored it on purpose. */
+    /**
+     * Whether the store holds data when the member starts. If a directory has data but has never served, an operator
+     * has restored it on purpose, and a repair must not undo that.
+     */
     public static boolean isUsed(MvccStore store) {
         return store.appliedState().term() > FOUNDING_TERM || store.currentRevision() > 1;
     }
 
-    /** Whether the member has ended for good. The host closes what is left of it. */
+    /** Whether the member has ended for good. The host must then close whatever is still open. */
     public boolean isOver() {
         return state instanceof Ended;
     }
@@ -170,7 +178,10 @@ public final class Supervisor implements Duty {
         return refusals.latest();
     }
 
-    /** Also throws the failure of a start that no repair mends. To be called when a future of the run completes. */
+    /**
+     * Handles at most one event. Call it also whenever a future of the {@link Run} completes. If a start fails and no
+     * repair follows, this method throws that failure.
+     */
     @Override
     public int doWork(long nowNanos) throws IOException, StartException, InterruptedException {
         SupervisorEvent event = observe(nowNanos);
@@ -230,7 +241,7 @@ public final class Supervisor implements Duty {
 
     private Failed failed(Fault fault, @Nullable Throwable failure, boolean used, List<Member> members)
             throws IOException {
-        // A disk that has failed otherwise is not touched again.
+        // Examine the files only if a repair is possible. After any other fault, the disk is not touched again.
         boolean examines = config.autoRepair() && fault != Fault.OTHER;
         String ids = examines ? files.servedIds() : "";
         return new Failed(
@@ -344,7 +355,7 @@ public final class Supervisor implements Duty {
             return;
         }
         if (record.step() == Step.JOINING) {
-            // The start has changed the record.
+            // The start has already reset the step in repair.json.
             host.metrics().joined.increment();
             record = record.at(Step.NONE);
         }
@@ -358,13 +369,14 @@ public final class Supervisor implements Duty {
         if (Damage.cause(failure, RemovedMemberException.class) != null) {
             return Fault.REMOVED;
         }
-        // An empty member fails in various ways once the cluster has removed it on its request.
+        // Once the cluster has removed an empty member at its request, its start can fail with various errors. So if it
+        // has asked, look at the files instead of the error.
         boolean isEmpty = Damage.cause(failure, EmptiedDirectoryException.class) != null
                 || (record.step() == Step.ASKING && files.isEmpty());
         return isEmpty ? Fault.NO_DATA : Fault.OTHER;
     }
 
-    /** Also keeps the files of an earlier repair from filling the disk. */
+    /** Records the current members. Also deletes the store of an earlier repair if the disk is short of space. */
     private void recordMembers(Cluster cluster, boolean keepsRequest) {
         boolean asked = keepsRequest && record.step() == Step.ASKING;
         RepairRecord current = new RepairRecord(
@@ -397,7 +409,7 @@ public final class Supervisor implements Duty {
 
     private void recordSuccessor(RepairRecord successor) throws IOException {
         FailPoint.REPAIR_BEFORE_SAVE_ID.hit();
-        // Once the record has changed, set-aside may hold files of this repair.
+        // Clear set-aside before saving the record. Afterwards, it may already hold files of this repair.
         files.clearSetAside(successor.identity().memberId());
         LOG.atInfo()
                 .setMessage("repair: the cluster has replaced this member")

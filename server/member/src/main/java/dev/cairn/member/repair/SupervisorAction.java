@@ -1,6 +1,9 @@
 package dev.cairn.member.repair;
 
-/** What {@link SupervisorMachine} has {@link Supervisor} do. The actions of a transition run in order. Immutable. */
+/**
+ * The actions that {@link SupervisorMachine} asks {@link Supervisor} to perform. The actions of a transition run in
+ * order. Immutable.
+ */
 sealed interface SupervisorAction {
     /** The actions without arguments. */
     enum Do implements SupervisorAction {
@@ -10,7 +13,7 @@ sealed interface SupervisorAction {
         SERVE,
         /** Closes the member if it runs, locks the directory, and listens at the peer URLs. */
         STOP,
-        /** Locks the directory while no member has run. */
+        /** Locks the directory before the member has been started. */
         LOCK,
         /** Releases the directory and the ports. */
         UNLOCK,
@@ -21,19 +24,23 @@ sealed interface SupervisorAction {
     }
 
     /**
-     * Records the current members, which a damaged store could not tell later. A failure is only logged.
+     * Records the current members, because they cannot be read from the store once it is damaged. A failure is only
+     * logged.
      *
      * @param keepsRequest whether an earlier request stays on record, because a peer may still grant it
      */
     record RecordMembers(boolean keepsRequest) implements SupervisorAction {}
 
-    /** Records the request durably. Only then may it be sent, so that a crash cannot lose the right to a successor. */
+    /**
+     * Records the request durably, which must happen before it is sent. Otherwise a member that crashes and then finds
+     * itself removed would not know that it may ask for a successor.
+     */
     record RecordRequest(RepairRecord record) implements SupervisorAction {}
 
     /** Records the ID and the members that a peer has reported. */
     record RecordIdentity(RepairRecord record) implements SupervisorAction {}
 
-    /** Makes room in {@code set-aside}, and records the new ID. From here on the old files are never opened. */
+    /** Clears {@code set-aside}, and records the new ID. From here on, the old files are never opened again. */
     record RecordSuccessor(RepairRecord record) implements SupervisorAction {}
 
     /**

@@ -44,23 +44,23 @@ sealed interface SupervisorEvent {
     record Identified(MemberIdentity identity, List<Member> members) implements SupervisorEvent {}
 
     /**
-     * The old ID is removed, and the cluster has added this one.
+     * The old ID is removed, and the cluster has added a successor with this ID.
      *
      * @param peerDirectoryIds the directory IDs that the peer knows
      */
     record Replaced(MemberIdentity identity, List<Member> members, String peerDirectoryIds)
             implements SupervisorEvent {}
 
-    /** The peers know no such member, and owe it no successor: an operator has removed it. */
+    /** The peers know no such member, and no repair has removed it. So an operator has, and there is no successor. */
     record Rejected(Refusal refusal) implements SupervisorEvent {}
 
-    /** The directory has other directory IDs than when the member stopped: a volume was mounted meanwhile. */
+    /** The directory IDs on disk have changed since the member stopped, so a volume was mounted meanwhile. */
     record VolumeChanged() implements SupervisorEvent {}
 
     /** The old files are in {@code set-aside}, and the record has the step JOINING. */
     record FilesMoved() implements SupervisorEvent {}
 
-    /** The kinds of failure that the machine tells apart. */
+    /** The kinds of failure that the machine distinguishes. */
     enum Fault {
         /** The log or the store fails its own checksums. */
         CHECKSUM,
@@ -72,18 +72,21 @@ sealed interface SupervisorEvent {
         LOST_LOG,
         /** The member ID is removed. */
         REMOVED,
-        /** New files would not help, or only a person can tell: a full disk, a missing log, a wrong flag. */
+        /**
+         * Any failure that new files would not mend, or that only an operator can judge, such as a full disk, a missing
+         * log or a wrong flag.
+         */
         OTHER
     }
 
     /**
-     * The facts about the data directory on which the decision to stop rests.
+     * The facts about the data directory that decide whether the member may stop for a repair.
      *
-     * @param record equals {@code repair.json}
-     * @param directoryIds those of the files if they have served; otherwise empty
+     * @param record the content of {@code repair.json}
+     * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
      * @param used whether the store had data when the member started
      * @param members the members that the failed start or run knew
-     * @param unfit why the files cannot be replaced in this place; null if they can
+     * @param unfit why the files cannot be set aside or replaced here; null if they can
      */
     record Directory(
             RepairRecord record,

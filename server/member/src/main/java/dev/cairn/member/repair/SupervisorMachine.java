@@ -79,22 +79,30 @@ import org.jspecify.annotations.Nullable;
  *               Replaced                                                       SettingAside
  *               Rejected                                                       Ended; the files stay in place
  *               VolumeChanged                                                  Closed
- * SettingAside  FilesMoved                                                     Closed; the next start joins as a learner
+ * SettingAside  FilesMoved                                                     Closed; it then joins as a learner
  * </pre>
  *
- * Rounds are a second apart. Patience is 30 s after a failed start, 5 s after a read of damaged data, and otherwise zero. A process that crashes
- * begins in Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in {@link SelfPromotion}.
+ * Rounds are a second apart. <em>Patience</em> is how long a member keeps asking before it tries its files again: 30 s
+ * after a failed start, 5 s after a read of damaged data, and otherwise zero. After a crash, the process begins in
+ * Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in {@link SelfPromotion}.
+ *
+ * <p>For example, the scrub finds a wrong checksum in a Serving member. The member becomes Damaged, and keeps serving
+ * while it sends dry runs. When they pass, it stops and is Asking. A peer removes its ID and adds a learner, so the
+ * member is SettingAside. It moves its files, goes through Closed, and starts empty under the new ID. If the peers had
+ * lost their quorum while it was Asking, it would instead have gone through Closed with its old files, to vote again.
  *
  * <h2>Events</h2>
  *
- * Damaged, Asking and Removed send a round of requests each second: the dry runs, and then, unless the member still
- * serves, the request itself. A round ends in Approved (the dry runs have passed), Refused (a peer says WAIT, or none
- * responds), Identified, Replaced (JOIN) or Rejected (the peers know no such member). A WAIT also tells whether that peer
- * has applied the removal. {@link SupervisorEvent} explains the other events and the faults.
+ * In Damaged, Asking and Removed, the member sends a round of requests each second. A round consists of the dry runs
+ * and, unless the member still serves, the request to replace it. A round ends in Approved (the dry runs have passed),
+ * Refused (a peer says WAIT, or none responds), Identified, Replaced (JOIN) or Rejected (the peers know no such
+ * member). A WAIT also tells whether that peer has applied the removal. {@link SupervisorEvent} explains the other
+ * events and the faults.
  *
  * <h2>Causes</h2>
  *
- * "Asked" means that {@code repair.json} has a request. A member that serves without damage drops it after a minute.
+ * "Asked" means that {@code repair.json} has a request. A member that serves without damage drops the request a minute
+ * after its start.
  *
  * <pre>
  * fault           condition                                         cause
@@ -109,9 +117,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * A member <em>may stop</em> if it has {@code --auto-repair} and no {@code --force-new-cluster}, knows another member,
- * and can rename its files. One that serves also needs room for a second store. For EMPTY and the two NEW causes it
- * also needs {@code --repair-empty-data-dir}, unless it has asked already: a volume that is not mounted looks the same,
- * and a member that was repaired onto the disk beneath it would be lost at the next reboot.
+ * and can rename its files. A member that still serves also needs room for a second store. For EMPTY and the two NEW
+ * causes, a member also needs {@code --repair-empty-data-dir}, unless it has already asked. The reason is that a volume
+ * that is not mounted looks like an empty directory. A member that was repaired onto the disk beneath the mount point
+ * would be lost at the next reboot.
  *
  * <h2>Invariants</h2>
  *
@@ -121,9 +130,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Without {@code --auto-repair}, a member never asks.
  *   <li>A stopped member's request is on record before it is sent.
  *   <li>Files move only after a peer has reported a successor, or the record says that one has.
- *   <li>Moved files may be deleted later only if they were damaged, and the peer knew their directory ID.
- *       A crash while they move loses that proof, and they are kept.
- *   <li>Removed files are not opened again by this process.
+ *   <li>Moved files may be deleted later only if they were damaged, and the peer knew their directory ID. A crash while
+ *       they move loses that proof, and they are kept.
+ *   <li>Once a peer has reported the removal of the member ID, this process does not open the old files again.
  * </ol>
  */
 final class SupervisorMachine {
@@ -135,14 +144,17 @@ final class SupervisorMachine {
     private static final long PATIENCE_AFTER_START_NANOS = 30 * SECOND;
     private static final long PATIENCE_AFTER_READ_NANOS = 5 * SECOND;
 
-    /** Its own ID and its successor's are usual. Peers whose logs have diverged would alternate without end. */
+    /**
+     * How often the peers may report another ID without a pause. Twice is normal: the member's own ID, and then its
+     * successor's. Peers whose logs have diverged would report different IDs in turn, without end.
+     */
     private static final int IDENTIFICATIONS_MAX = 2;
 
     /**
-     * The flags that matter.
+     * The flags on which the decisions depend.
      *
      * @param repairs whether {@code --auto-repair} is set and {@code --force-new-cluster} is not. With the latter, the
-     *     operator has chosen these files as the only copy
+     *     operator has chosen these files as the only copy.
      * @param namesPeers whether {@code --initial-cluster} names other members
      */
     record Settings(boolean repairs, boolean repairsEmpty, boolean forced, boolean namesPeers) {
@@ -209,7 +221,7 @@ final class SupervisorMachine {
         if (settings.forced() && (step == Step.SETTING_ASIDE || step == Step.JOINING)) {
             return to(new Ended(null), Do.REFUSE_FORCED_START);
         }
-        // The proof that the files may be deleted was only in the memory of the process that has crashed.
+        // The files are kept, because the proof that they may be deleted was lost with the process that crashed.
         return step == Step.SETTING_ASIDE
                 ? to(new SettingAside(), Do.LOCK, new MoveFiles(false))
                 : to(new Starting(closed.damage()), Do.START);
@@ -239,7 +251,7 @@ final class SupervisorMachine {
         return stop(new Asking(request, damage, reopenNanos, ((Running) state).startedNanos(), false));
     }
 
-    /** The table "Causes". */
+    /** Implements the table "Causes" in the class comment. Returns null if there is no cause for a repair. */
     private static @Nullable RepairReason reason(SupervisorState state, Failed failed) {
         Directory directory = failed.directory();
         return switch (failed.fault()) {
@@ -259,7 +271,10 @@ final class SupervisorMachine {
         };
     }
 
-    /** Returns null for files that have data but no directory IDs: nothing shows that they are of this cluster. */
+    /**
+     * The reason to repair a directory that the cluster has left behind. Returns null for files that have data but no
+     * directory IDs, because nothing shows that they belong to this cluster.
+     */
     private static @Nullable RepairReason leftBehind(Directory directory) {
         if (!directory.directoryIds().isEmpty()) {
             return Cause.OUTDATED.reason();
@@ -313,7 +328,7 @@ final class SupervisorMachine {
         if (event instanceof Rejected rejected) {
             return to(run, new Wait(rejected.refusal()));
         }
-        // A running member learns of a change of the membership through Raft.
+        // A running member learns of membership changes through Raft, so it does not act on these responses.
         boolean isNews = event instanceof Identified || event instanceof Replaced;
         return isNews ? to(run, new Wait(Obstacle.PEERS_DISAGREE.with())) : null;
     }
@@ -370,7 +385,10 @@ final class SupervisorMachine {
         return new Transition(then.next(), actions);
     }
 
-    /** Sound files are kept in any case: after {@code --force-new-cluster} they may hold writes that the cluster lacks. */
+    /**
+     * Whether the old files may be deleted later. Files without damage are always kept, because after
+     * {@code --force-new-cluster} they may hold writes that the cluster lacks.
+     */
     private static boolean isDeletable(Request request, Replaced replaced) {
         return request.record().reason().cause() == Cause.DAMAGED
                 && DirectoryIds.confirm(replaced.peerDirectoryIds(), request.directoryIds());

@@ -17,9 +17,9 @@ sealed interface SupervisorState {
     /**
      * What a stopped member asks for.
      *
-     * @param record equals {@code repair.json}, and has the step ASKING
-     * @param directoryIds those of the files if they have served; otherwise empty
-     * @param identifications how often the peers have given the member another ID or other members
+     * @param record the content of {@code repair.json}, which has the step ASKING
+     * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
+     * @param identifications how often the peers have responded with IDENTIFIED
      */
     record Request(RepairRecord record, String directoryIds, int identifications) {}
 
@@ -43,10 +43,11 @@ sealed interface SupervisorState {
     record Damaged(long startedNanos, String damage) implements Running {}
 
     /**
-     * The member ID may still be a member, so the files are tried again unless the repair is granted soon.
+     * The member has asked, but its ID is not known to be removed. Unless the repair is granted soon, the member tries
+     * its files again.
      *
-     * @param reopenNanos from when on a refusal ends the wait
-     * @param startedNanos when the last run began; null if the files did not start, so that they cannot help a quorum
+     * @param reopenNanos from this time on, a refusal makes the member reopen its files, unless it is the first refusal
+     * @param startedNanos when the last run began; null if the start failed, so that the member cannot help a quorum
      * @param refused whether one round has been refused already
      */
     record Asking(
@@ -56,7 +57,10 @@ sealed interface SupervisorState {
             @Nullable Long startedNanos,
             boolean refused) implements Stopped {}
 
-    /** A peer has applied the removal of the member ID. The files can never vote again, so they stay closed. */
+    /**
+     * A peer has applied the removal of the member ID. The member can never vote with these files again, so they stay
+     * closed.
+     */
     record Removed(Request request) implements Stopped {}
 
     /** The cluster has a new ID for the member, and the old files are being moved. */

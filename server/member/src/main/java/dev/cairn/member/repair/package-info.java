@@ -6,10 +6,10 @@
  * learner. {@link dev.cairn.member.repair.Supervisor} and {@link dev.cairn.member.repair.Replacements} run them. With
  * {@link dev.cairn.member.repair.SelfPromotion}, the learner becomes a voter.
  *
- * <p>Every step follows from the applied membership and from one file of the member, so each side may crash anywhere,
- * and any peer continues what another has begun.
+ * <p>Every step follows from the applied membership and from the member's {@code repair.json}. So either side may crash
+ * at any point, and any peer can continue what another has begun.
  *
- * <p>The package has no threads, sockets or clocks of its own, so the simulation runs it.
+ * <p>The package has no threads, sockets or clocks of its own, so that the simulation can run it.
  */
 @NullMarked
 package dev.cairn.member.repair;
