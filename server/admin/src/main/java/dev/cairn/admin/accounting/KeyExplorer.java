@@ -24,7 +24,7 @@ public final class KeyExplorer {
     private static final long SEARCH_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int VERSIONS_MAX = 1000;
 
-    /** For each folder. With {@link #ENTRIES_MAX}, this bounds the work for a page. */
+    /** The most keys that are counted in one folder. With {@link #ENTRIES_MAX}, this bounds the work for a page. */
     private static final int COUNTED_KEYS_MAX = 1000;
 
     private final KeyReader reader;
@@ -41,14 +41,17 @@ public final class KeyExplorer {
         return store.readKeys(reader -> new KeyExplorer(reader).browse(request));
     }
 
-    /** One page of the live, leased or deleted keys that contain a text. It may be empty although there are more. */
+    /**
+     * One page of the live, leased or deleted keys that contain a text. A page has a time limit, so it may be empty
+     * although later pages have matches.
+     */
     public static KeysResponse search(MvccStore store, SearchRequest request) throws KvException {
         return store.readKeys(reader -> request.getAmong() == SearchRequest.Among.DELETED
                 ? new KeyExplorer(reader).searchDeleted(request)
                 : new KeyExplorer(reader).search(request));
     }
 
-    /** The newest versions of a key, which may be deleted, without their values. */
+    /** The newest versions of a key, without their values. The key may have been deleted. */
     public static HistoryResponse history(MvccStore store, ByteString key) throws KvException {
         return store.readKeys(reader -> history(reader, key));
     }

@@ -19,10 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the quotas of a restored snapshot in force. The leader proposes them like new ones, once all members support
- * that. So they hold from the same entry on every member, and for no entry that an etcd has applied.
+ * Activates the quotas of a restored snapshot, which are suspended at first. Once all members support it, the leader
+ * proposes them like new quotas. So they take effect at the same entry on every member, and never apply to an entry
+ * that an etcd member has applied without them.
  *
- * <p>In the same way it gives margins to quotas that were set without one, once the last member has been upgraded.
+ * <p>In the same way, this class adds margins to quotas that were set without one, once the last member has been
+ * upgraded.
  *
  * <p>{@link #doWork} is confined to the housekeeping thread. At most one round of proposals is in flight.
  */
@@ -40,7 +42,7 @@ public final class QuotaResumption {
     private final Proposer proposer;
     private final CompletableFuture<Void> waited = new CompletableFuture<>();
 
-    /** The read and the proposals of the current round. */
+    /** The number of unfinished operations in the current round: its read and its proposals. */
     private final AtomicInteger inFlight = new AtomicInteger();
 
     private volatile boolean awaited;
@@ -49,7 +51,11 @@ public final class QuotaResumption {
 
     /** What the other members can do. */
     public interface Support {
-        /** Whether the member is connected and can put suspended quotas in force, if asked extended ones too. */
+        /**
+         * Whether the member is connected and can activate suspended quotas.
+         *
+         * @param extended whether the member must also support margins and limits on history
+         */
         boolean test(long member, boolean extended);
     }
 
@@ -99,7 +105,7 @@ public final class QuotaResumption {
                     .log();
         }
         if (leading.getAsBoolean() && missing(extended).isEmpty() && inFlight.compareAndSet(0, 1)) {
-            // An earlier leader may have resumed a quota, and an operator changed it since.
+            // Catch up first: an earlier leader may have activated a quota, and an operator may have changed it since.
             reads.await(Completion.of(index -> propose(), error -> inFlight.decrementAndGet()));
         }
         // Not reported as work: after a refused proposal, the thread must not try again at once.

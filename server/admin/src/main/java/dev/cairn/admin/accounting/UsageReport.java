@@ -30,7 +30,7 @@ public final class UsageReport implements SpaceScan.Visitor {
     private static final long GROUPS_BYTES_MAX = 16 << 20;
     private static final int ATTEMPTS_MAX = 3;
 
-    /** Steps of a {@link SpaceScan}: 20,000 keys and versions. */
+    /** The most steps of a {@link SpaceScan} that {@link #ifSmall} takes. They cover 20,000 keys and versions. */
     private static final int SMALL_STEPS_MAX = 10;
 
     private final Function<ByteString, List<ByteString>> grouping;
@@ -47,7 +47,7 @@ public final class UsageReport implements SpaceScan.Visitor {
     /**
      * The largest groups below a prefix.
      *
-     * @throws KvException COMPACTED if compactions keep coming in between
+     * @throws KvException COMPACTED if a compaction interrupts each of the attempts
      * @throws CancellationException after the caller has given up
      */
     public static UsageResponse of(MvccStore store, UsageRequest request, BooleanSupplier cancelled)
@@ -116,7 +116,11 @@ public final class UsageReport implements SpaceScan.Visitor {
         response.setWindowMillis(Math.max(1, window.toMillis()));
     }
 
-    /** The key up to its last separator within the depth. A separator at the very start of the rest is no level. */
+    /**
+     * The group of a key: the prefix, followed by at most {@code depth} further levels. A separator directly after the
+     * prefix does not count as a level. For example, with the prefix {@code /app}, the key {@code /app/a/b/c} is in the
+     * group {@code /app/a/} at depth 1, and in {@code /app/a/b/} at any greater depth.
+     */
     private static ByteString groupOf(ByteString key, int prefixBytes, String separator, long depth) {
         String text = KeyText.raw(key.substring(0, Math.min(key.size(), prefixBytes + GROUP_PREFIX_BYTES_MAX)));
         int end = text.startsWith(separator, prefixBytes) ? prefixBytes + separator.length() : prefixBytes;

@@ -40,13 +40,13 @@ final class AuditFile implements AutoCloseable {
     private final AuditSettings settings;
     private FileChannel channel;
 
-    /** Tells the open file from another at the same path; null if the file system has no such keys. */
+    /** Distinguishes the open file from another one at the same path; null if the file system has no file keys. */
     private @Nullable Object fileKey;
 
     /** The end of the last complete line. */
     private long end;
 
-    /** The first append overwrites a line that a crash has torn. */
+    /** Opens the file. If a crash has torn its last line, the first append overwrites that line. */
     AuditFile(Path given, AuditSettings settings) throws IOException {
         this.path = given.toAbsolutePath();
         this.settings = settings;
@@ -62,7 +62,7 @@ final class AuditFile implements AutoCloseable {
             Files.createFile(path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
             Directories.sync(path.resolveSibling(""));
         }
-        // Before the file is opened: if it is moved in between, the next append opens the new one once more.
+        // Read the key before opening the file. If the file is moved in between, the next append merely reopens it.
         fileKey = Files.exists(path) ? fileKey() : null;
         FileChannel opened =
                 FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -93,7 +93,10 @@ final class AuditFile implements AutoCloseable {
         }
     }
 
-    /** After a crash, the start of a line or zeros may follow. Anything else is not the audit's to overwrite. */
+    /**
+     * Returns where the last complete line ends. After a crash, it may be followed by the start of a line or by zeros.
+     * Any other text was not written by the audit, so this throws rather than let it be overwritten.
+     */
     private long endOfLines(FileChannel file) throws IOException {
         String tail = new String(bytesBefore(file, file.size()), StandardCharsets.ISO_8859_1);
         String torn = tail.substring(tail.lastIndexOf('\n') + 1);
@@ -104,7 +107,7 @@ final class AuditFile implements AutoCloseable {
         return file.size() - torn.length();
     }
 
-    /** The line that the next one follows, from this file or the newest rotated one. */
+    /** The last line of the audit. If this file is empty, it comes from the newest rotated file. */
     AuditFormat.Line lastLine() throws IOException {
         if (end > 0) {
             return lineBefore(channel, end, path);
@@ -212,7 +215,7 @@ final class AuditFile implements AutoCloseable {
         return found;
     }
 
-    /** Closes the file as it is. */
+    /** Closes the file without truncating or syncing it. */
     void abandon() throws IOException {
         channel.close();
     }

@@ -47,7 +47,7 @@ final class AuditFormat {
      */
     record Content(AuditRecord record, int moreKeys, int textBytesMax) {}
 
-    /** As many lines as it takes to name all keys. */
+    /** The lines for a record, as many as it takes to name all its keys. */
     static List<Content> complete(AuditRecord record) {
         List<AuditRecord.Keys> all = record.action().keys();
         if (all.size() <= RANGES_MAX) {
@@ -81,7 +81,7 @@ final class AuditFormat {
         return KeyRange.of(start(range.start()), range.isSingle() ? ByteString.EMPTY : start(range.rangeEnd()));
     }
 
-    /** One byte more than is written, which shows that there were more. */
+    /** Keeps one byte more of the key than a line shows, so that the line can mark the key as cut. */
     private static ByteString start(ByteString key) {
         return KeyRange.copyOf(key.substring(0, Math.min(key.size(), REFUSED_TEXT_BYTES_MAX + 1)));
     }

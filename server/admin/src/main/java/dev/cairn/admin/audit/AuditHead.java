@@ -15,14 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Number and hash of the audit's last line, kept in the data directory. With them the chain continues after a restart,
- * wherever its files have gone. Confined to one thread at a time.
+ * The number and hash of the audit's last line, kept in the data directory. They let the hash chain continue after a
+ * restart, even if the audit's files have been moved or deleted. Confined to one thread at a time.
  *
  * <pre>
  * number, 18 digits | blank | hash | blank | path of the audit | line feed
  * </pre>
  *
- * <p>The line is overwritten in place, which needs no free space, and is synced only when it is closed.
+ * <p>The line is overwritten in place, which needs no free space, and the file is synced only when it is closed.
  */
 final class AuditHead implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditHead.class);
@@ -42,7 +42,10 @@ final class AuditHead implements AutoCloseable {
                 StandardOpenOption.WRITE);
     }
 
-    /** A line without its body. An audit at another path is another chain. */
+    /**
+     * Returns the number and hash of the last line, without its body. If the head is for an audit at another path, a
+     * new chain begins.
+     */
     AuditFormat.Line read() throws IOException {
         // The stream is not closed, because that would close the file.
         byte[] bytes = Channels.newInputStream(channel.position(0)).readNBytes(BYTES_MAX);
@@ -52,7 +55,7 @@ final class AuditHead implements AutoCloseable {
                 : AuditFormat.Line.BEFORE_FIRST;
     }
 
-    /** A failure stops nothing: the audit's own file has the line too. */
+    /** Records the last line. A failure is only logged, because the audit's own file has that line too. */
     void write(AuditFormat.Line last) {
         ByteBuffer rest = StandardCharsets.UTF_8.encode(
                 String.format(Locale.ROOT, "%018d %s %s\n", last.sequence(), last.hash(), audit));

@@ -34,7 +34,7 @@ public final class AuditLog implements AutoCloseable {
     /** How often {@link #countRefusals} is due. */
     public static final Duration REFUSAL_INTERVAL = Duration.ofSeconds(10);
 
-    /** The call of a line that reports dropped records. */
+    /** The value of the field {@code call} in a line that reports dropped records. */
     static final String DROPPED = "AuditDropped";
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
@@ -91,7 +91,11 @@ public final class AuditLog implements AutoCloseable {
         metrics.auditFailing.setSupplier(() -> failure.isEmpty() ? 0 : 1);
     }
 
-    /** If the head is ahead of the file, the chain continues from the head, so that missing lines show as such. */
+    /**
+     * Finds the line after which the chain continues. If the head is ahead of the file, the chain continues from the
+     * head. For example, if the head is at line 90 and the file ends at line 80, the next line is 91, so a verification
+     * shows that ten lines are missing.
+     */
     private AuditHead resume(AuditFile opened, Path path, Path memberDirectory) throws IOException {
         AuditHead kept = null;
         try {
@@ -112,7 +116,7 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** Whether other calls than the console's may be recorded. */
+    /** Whether calls may be recorded that do not come from the console. */
     public boolean isEnabled() {
         return settings.enabled();
     }
@@ -149,7 +153,10 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** As {@link #add(AuditRecord, Runnable)}, for a call that has had no effect: gives it a short line, or counts it. */
+    /**
+     * Like {@link #add(AuditRecord, Runnable)}, for a call that was refused and has had no effect. The call gets one
+     * short line, or is only counted if it exceeds the {@link RefusalLimit}.
+     */
     public void addRefused(AuditRecord record, Runnable respond) {
         if (!rules.records(record)) {
             respond.run();
@@ -164,20 +171,20 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** Writes how many refused calls have had no line. */
+    /** Writes the counts of the refused calls that got no line of their own. */
     public void countRefusals() {
         refusals.nextInterval().forEach(count -> offer(AuditFormat.complete(count)));
     }
 
     /**
-     * Records the keys that a lease has deleted, if no call of this member does. Its proposer records them too, unless it
-     * has given up or ended.
+     * Records the keys that the end of a lease has deleted, if no call on this member records them. The member that
+     * proposed the revocation records them too, unless it has given up waiting or has stopped.
      */
     public void leaseEnded(String user, Revocation ended) {
         if (isEnabled() && !ended.keys().isEmpty()) {
             var client = new AuditRecord.Client(user, "", "", AuditRecord.Client.SERVER.via());
             AuditRecord record = AuditRecord.of(ended, client, "LeaseEnd");
-            // The proposer's record names the author.
+            // Do not claim the revision. The record on the proposing member names its author.
             add(new AuditRecord(record.timeMillis(), client, record.action(), "OK", record.revision(), false));
         }
     }
@@ -320,7 +327,10 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** Writes the queued records, and logs the last hash, by which a file that was cut short is found later. */
+    /**
+     * Writes the queued records, and logs the last hash. With that hash, a later check can detect that the file was cut
+     * short.
+     */
     @Override
     public void close() {
         countRefusals();

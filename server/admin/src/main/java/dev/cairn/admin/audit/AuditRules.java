@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which calls are recorded. The first rule that matches decides; without one, all kinds but reads are recorded.
- * A call with several ranges is recorded if one of them is. Immutable.
+ * Decides which calls are recorded. The first rule that matches decides. If none matches, every call except a read is
+ * recorded. A call with several ranges is recorded if the rules select any of them. Immutable.
  *
  * <p>A key of the v2 API has three names, and a prefix may match any of them: {@code /a}, the URL's path
  * {@code /v2/keys/a}, and the key in the store, {@code /_cairn/v2/keys/a}.
@@ -26,7 +26,11 @@ final class AuditRules {
             AuditSettings.@Nullable Kind kind,
             @Nullable String user,
             @Nullable KeyRange prefix) {
-        /** A rule skips only ranges within its prefix, but records all that reach into it. */
+        /**
+         * Whether the rule applies to a range, under any of its names. A rule that skips applies only if the range lies
+         * entirely within its prefix. A rule that records applies if the range overlaps its prefix. For example, a rule
+         * for {@code /a/} can record a deletion of all keys, but cannot skip it.
+         */
         boolean covers(List<KeyRange> names) {
             if (prefix == null) {
                 return true;
@@ -61,7 +65,10 @@ final class AuditRules {
         return records(record.client(), record.action(), record.revision() > 0);
     }
 
-    /** @param done false if the call has no response, so that a lease that it ends may have any keys */
+    /**
+     * @param done false if the call has no result. If it revokes a lease, the keys of that lease are then unknown, and
+     *     may match any rule.
+     */
     boolean records(AuditRecord.Client client, AuditRecord.Action action, boolean done) {
         if (client.via().equals(AuditRecord.Client.CONSOLE) && action.kind() != AuditSettings.Kind.READ) {
             return true;
@@ -71,7 +78,7 @@ final class AuditRules {
             return enabled && records(client.user(), action.kind(), anyKeys ? ALL_KEYS : List.of());
         }
         for (AuditRecord.Keys keys : action.keys()) {
-            // A read stays one inside a transaction that writes.
+            // A get counts as a read, even inside a transaction that writes.
             AuditSettings.Kind kind = keys.operation().equals("get") ? AuditSettings.Kind.READ : action.kind();
             if (records(client.user(), kind, namesOf(keys.range(), client))) {
                 return true;

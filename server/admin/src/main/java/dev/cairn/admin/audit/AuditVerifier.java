@@ -27,8 +27,10 @@ public final class AuditVerifier {
     private static final int START_CHARS = 100;
     private static final Pattern START = Pattern.compile("\\{\"seq\":([0-9]{1,18}),");
 
-    /** What the member and logrotate append to the name of a file: a number or a date. logrotate adds {@code .backup} if the
-     * member has created the new file first. */
+    /**
+     * The suffixes that the member and logrotate append to the name of a file: a number or a date. logrotate adds
+     * {@code .backup} if the member has created the new file first.
+     */
     private static final String ROTATED = "([.][0-9]+|-[0-9][0-9-]{7,}([.]backup)?)([.]gz)?";
 
     private final @Nullable String expectedHash;
@@ -36,7 +38,7 @@ public final class AuditVerifier {
     private boolean expectedFound;
     private AuditFormat.@Nullable Line last;
 
-    /** The chain must not begin after this line. */
+    /** The highest line number at which the chain may begin. */
     private long firstMax;
 
     private long first;
@@ -45,8 +47,9 @@ public final class AuditVerifier {
     /**
      * An intact chain.
      *
-     * @param first above 1 if rotation has deleted older lines; the hash of that line cannot be checked
-     * @param gaps the lines that report calls which the audit had no room for
+     * @param first the number of the first line. It is above 1 if rotation has deleted older lines; the hash of the
+     *     first line cannot be checked then.
+     * @param gaps the number of lines that report dropped records
      */
     public record Result(long first, long last, String hash, long gaps) {}
 
@@ -62,18 +65,20 @@ public final class AuditVerifier {
     }
 
     /**
+     * Verifies a file together with the rotated ones beside it and elsewhere.
+     *
      * @param elsewhere rotated files that have other names or are in other directories
-     * @param from the line at which the chain must begin at the latest; 0 for the first of the oldest rotated file, or
-     *     line 1 if there is none
-     * @param expectedHash a hash that was noted elsewhere, and shows a chain that was cut short or written anew
-     * @throws IOException if the chain is broken or empty; the message names file and line of the first faults
+     * @param from the highest line number at which the chain may begin. With 0, it must begin at the first line of the
+     *     oldest rotated file, or at line 1 if there is none.
+     * @param expectedHash a hash that was noted elsewhere. If no line has it, the chain was cut short or rewritten.
+     * @throws IOException if the chain is broken or empty; the message names the file and the line of the first faults
      */
     public static Result verify(Path file, List<Path> elsewhere, long from, @Nullable String expectedHash)
             throws IOException {
         AuditVerifier verifier = new AuditVerifier(expectedHash);
         List<Rotated> rotated = rotated(file, elsewhere);
         NavigableMap<Long, Path> own = AuditFile.rotated(file);
-        // The name of a file that the member has rotated tells its first line.
+        // The name of a file that the member has rotated includes the number of its first line.
         long named = own.isEmpty() ? Long.MAX_VALUE : own.firstKey();
         verifier.firstMax = from > 0 ? from : rotated.isEmpty() ? 1 : named;
         for (Rotated each : rotated) {
@@ -82,7 +87,8 @@ public final class AuditVerifier {
         AuditFormat.Line beforeCurrent = verifier.last;
         verifier.read(file);
         AuditFormat.Line end = verifier.last;
-        // The member rotates a file only in order to write a line to the next.
+        // The member rotates a file only when it has a line to write. So if it did the last rotation itself, the
+        // current file cannot be empty.
         Map.Entry<Long, Path> newest = own.lastEntry();
         boolean linesDue = newest != null
                 && !rotated.isEmpty()
@@ -99,7 +105,7 @@ public final class AuditVerifier {
         return new Result(verifier.first, end.sequence(), end.hash(), verifier.gaps);
     }
 
-    /** The oldest first, without empty ones. */
+    /** The rotated files that are not empty, oldest first. */
     private static List<Rotated> rotated(Path current, List<Path> elsewhere) throws IOException {
         Path absolute = current.toAbsolutePath().normalize();
         Pattern names = Pattern.compile(Pattern.quote(String.valueOf(absolute.getFileName())) + ROTATED);
@@ -158,7 +164,7 @@ public final class AuditVerifier {
                     }
                 }
             }
-            // A running member may be in the middle of the last line.
+            // Ignore an incomplete last line, which a running member may still be writing.
             String rest = text.toString().strip();
             if (last == null || AuditFormat.Line.parse(rest) != null) {
                 check(rest, file + ":" + number);
@@ -168,7 +174,7 @@ public final class AuditVerifier {
         }
     }
 
-    /** Continues after a fault, so that an old one does not hide later ones. */
+    /** Checks one line. Verification continues after a fault, so that an old fault does not hide later ones. */
     private void check(String text, String place) {
         if (text.isEmpty()) {
             return;

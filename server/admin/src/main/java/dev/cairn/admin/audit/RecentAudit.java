@@ -20,7 +20,7 @@ public final class RecentAudit {
     private final Tail all = new Tail();
     private final Tail ofConsole = new Tail();
 
-    /** By revision, modulo the length. Allocated at the first write. */
+    /** A ring of authors, indexed by the revision modulo its length. Allocated at the first write. */
     private @Nullable Author @Nullable [] authors;
 
     private static final class Tail {

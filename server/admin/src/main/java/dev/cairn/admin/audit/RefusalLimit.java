@@ -9,12 +9,12 @@ import java.util.Map;
 /**
  * Decides which refused calls get a line, and counts the others. Thread-safe.
  *
- * <p>A source is a user at a host. It has a credit of {@value #BURST_LINES} lines, and regains one in each interval. So a
- * flood takes two lines an interval, and does not hide the refusals of others. Beyond {@value #SOURCES_MAX} sources,
- * further ones share one credit.
+ * <p>A source is a user at a host. Each source has a credit of {@value #BURST_LINES} lines, and regains one line in
+ * each interval. So a lasting flood costs two lines per interval, one for a call and one for the count of the rest, and
+ * does not hide the refusals of other sources. Beyond {@value #SOURCES_MAX} sources, all further ones share one credit.
  */
 final class RefusalLimit {
-    /** The call of a line that counts refusals. */
+    /** The value of the field {@code call} in a line that counts refusals. */
     static final String COUNTED = "AuditRefusals";
 
     static final int BURST_LINES = 30;

@@ -36,7 +36,8 @@ public final class Addresses {
                             && (isLocalOnly(text)
                                     || !LOCAL_ONLY.matcher(listener.text()).matches()));
             if (!serves) {
-                // Another machine's port may be mapped to the listener. A port of this machine is not.
+                // If nothing listens on the advertised port, the URL may still work through a port mapping. So the
+                // mismatch is certain only for a local address, or if the port has a listener that does not fit.
                 found.add(WrongAddress.newBuilder()
                         .setOfPeers(ofPeers)
                         .setCertain(!onPort.isEmpty() || isLocalOnly(text))

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Findings about scheduled backups. One member writes them, but each checks that it could. Stateless. */
+/**
+ * Findings about scheduled backups. One member writes them, but every member checks that it could take over. Stateless.
+ */
 final class BackupRules {
     /** A backup is stale after twice its interval plus this time. */
     private static final Duration GRACE = Duration.ofMinutes(5);
@@ -29,7 +31,7 @@ final class BackupRules {
                 !cluster.membersThat(member -> backups(member).getWriting()).isEmpty();
         List<Finding.Builder> findings = new ArrayList<>();
         for (MemberOverview member : cluster.members()) {
-            // Earlier releases do not say who writes. There it is the leader.
+            // Earlier releases do not report who writes. In those releases, the leader always does.
             boolean responsible = anyWrites ? backups(member).getWriting() : member.getId() == cluster.leader();
             Stream.of(responsible ? stale(cluster, member) : unable(member), fork(member), gap(member))
                     .flatMap(Optional::stream)
@@ -39,7 +41,9 @@ final class BackupRules {
         return findings;
     }
 
-    /** Whoever has kept the key of one member could not restore what the others upload. */
+    /**
+     * Warns of different keys. An operator who has kept the key of one member could not restore the others' uploads.
+     */
     private static Optional<Finding.Builder> differentKeys(Examination cluster) {
         List<MemberOverview> encrypting =
                 cluster.membersThat(member -> !backups(member).getKeyId().isEmpty());
@@ -81,7 +85,7 @@ final class BackupRules {
         String name = Texts.name(member);
         BackupStatus backups = backups(member);
         List<String> evidence = new ArrayList<>();
-        // A leader that does not respond tells nothing about its flags.
+        // If the leader did not respond, its flags are unknown, so do not conclude that it lacks --backup-dir.
         if (member.getError().isEmpty() && !member.getReport().hasBackups()) {
             cluster.membersThat(other -> other.getReport().hasBackups() && hasSettled(other))
                     .forEach(other -> evidence.add(Texts.name(other) + " has --backup-dir, but the leader " + name
@@ -96,7 +100,8 @@ final class BackupRules {
         boolean none = backups.getLastSuccessSeconds() == 0;
         Duration age = Duration.ofMillis(
                 none ? vitals.getUptimeMillis() : vitals.getTimeMillis() - 1000 * backups.getLastSuccessSeconds());
-        // A new writer has not looked at its directory yet, and may be writing its first backup.
+        // Ignore the age soon after an election. The new writer may not have looked at its directory yet, or may be
+        // writing its first backup.
         if (vitals.getElections() == 0 && isOverdue(age.toSeconds(), backups.getIntervalSeconds())) {
             evidence.add((none ? "there is no full backup after " : "the newest full backup has an age of ")
                     + late(age.toSeconds(), backups.getIntervalSeconds()));
@@ -108,7 +113,10 @@ final class BackupRules {
         return findingOf(FindingKind.STALE_BACKUPS, Severity.WARNING, "Backups are failing or stale", evidence);
     }
 
-    /** An earlier release never stands in, so there is nothing to wait for. */
+    /**
+     * Whether the member has had enough time to stand in for the leader. A member of an earlier release never stands
+     * in, so there is nothing to wait for.
+     */
     private static boolean hasSettled(MemberOverview member) {
         Vitals vitals = vitals(member);
         return !backups(member).getCanStandIn()

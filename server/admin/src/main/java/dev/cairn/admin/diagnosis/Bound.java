@@ -29,7 +29,7 @@ public enum Bound {
         return bytes ? HumanBytes.text(amount) : Long.toString(amount);
     }
 
-    /** Empty for a resource of a later release. */
+    /** Empty if this build does not know the resource, because a later release has reported it. */
     static Optional<Bound> of(Resource resource) {
         return Arrays.stream(values())
                 .filter(bound -> bound.name().equals(resource.getName()))

@@ -16,19 +16,28 @@ import java.util.Optional;
 
 /** Findings about resources that are nearly used up, or that grow steadily towards their limit. Stateless. */
 final class BoundRules {
-    /** One connection is refused at 80 % of a budget, so the warning must come earlier. */
+    /**
+     * The use at which to warn. A member starts to refuse a connection at 80 % of a budget, so the warning must come
+     * earlier.
+     */
     private static final int HIGH_PERCENT = 70;
 
-    /** The heap is measured after a collection, and a sound member can fill much of it with bounded buffers. */
+    /**
+     * The same limit for the heap, measured after a collection. It is higher, because a healthy member can fill much of
+     * its heap with bounded buffers.
+     */
     private static final int HIGH_HEAP_PERCENT = 85;
 
-    /** Below this, growth is what any member sees while its clients connect. */
+    /** Below this use, growth is not reported. Every member sees such growth while its clients connect. */
     private static final int GROWING_PERCENT_MIN = 5;
 
-    /** Watchers or leases that a steady growth must add to be worth a notice. */
+    /** The least steady growth in the number of watchers or leases that is reported. */
     private static final long COUNT_GROWTH_MIN = 500;
 
-    /** Growth is steady if each of these parts of the period has at least half of its share. */
+    /**
+     * Growth is steady if each of this many parts of the period contributes at least half of its share. For example, a
+     * growth of 600 is steady if each third adds at least 100. A single jump of 600 is not.
+     */
     private static final int PARTS = 3;
 
     /** A steady growth over {@code steps} samples counts if it reaches the limit within {@code horizon}. */
@@ -67,7 +76,7 @@ final class BoundRules {
             MemberOverview member, Bound bound, Resource resource, Detail detail) {
         long used = resource.getUsed(resource.getUsedCount() - 1);
         long percent = Math.round(100.0 * used / resource.getLimit());
-        // Other rules know the level at which disks and descriptors run out.
+        // Other rules report a high use of disks and descriptors. For those, only the forecast counts here.
         boolean hasOwnLevel = bound == Bound.DISK || bound == Bound.DESCRIPTORS;
         boolean high = !hasOwnLevel && percent >= (bound == Bound.HEAP ? HIGH_HEAP_PERCENT : HIGH_PERCENT);
         Optional<String> forecast = percent < GROWING_PERCENT_MIN ? Optional.empty() : forecast(bound, resource, used);
@@ -98,7 +107,10 @@ final class BoundRules {
         return Optional.empty();
     }
 
-    /** A leak that is far from its limit. All members have the same leases, so only the leader's count. */
+    /**
+     * Reports a possible leak of watchers or leases, whose numbers have no limit. All members have the same leases, so
+     * those are reported only for the leader.
+     */
     private static Optional<Finding.Builder> growing(
             Examination cluster, MemberOverview member, Bound bound, Resource resource) {
         return PERIODS.stream()
@@ -117,7 +129,10 @@ final class BoundRules {
                                 + Texts.duration(period.length()) + " ago"));
     }
 
-    /** Returns 0 if the member has not run for the whole period, or the use has jumped or fallen in it. */
+    /**
+     * The growth over the period. Returns 0 if the member has not run for the whole period, or if the growth was not
+     * steady.
+     */
     private static long steadyGrowth(Resource resource, Period period) {
         int first = resource.getUsedCount() - 1 - period.steps();
         if (first < 0) {
@@ -133,7 +148,10 @@ final class BoundRules {
         return Math.max(0, growth);
     }
 
-    /** A lease takes memory on all members, whichever of them its client has asked. */
+    /**
+     * Names the clients that hold the most of a resource. For leases, the clients of all members count, because a lease
+     * takes memory on every member.
+     */
     private static List<String> holders(Examination cluster, MemberOverview member, Resource resource) {
         Bound bound = Bound.of(resource).orElseThrow();
         boolean shared = bound == Bound.LEASES || bound == Bound.LEASE_MEMORY;
@@ -150,7 +168,10 @@ final class BoundRules {
                         .toList();
     }
 
-    /** A full disk ends the member, while a full quota only refuses writes. */
+    /**
+     * Reports a disk that would be full before the quota is reached. A full disk stops the member, while a full quota
+     * only refuses writes.
+     */
     private static Optional<Finding.Builder> fileAgainstDisk(MemberOverview member, Detail detail) {
         Vitals vitals = Examination.vitals(member);
         long quota = member.getReport().getDbQuotaBytes();

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Relates the findings of all rules: joins those that say the same, and names the causes of symptoms. Stateless. */
+/** Relates the findings of all rules: it joins duplicates, and names the likely causes of symptoms. Stateless. */
 final class Causes {
     private static final int NAMED_MAX = 2;
 
-    /** Both a measurement and a line of the log lead to these. */
+    /** The kinds that both a measurement and a log line can report. Two such findings for one member are joined. */
     private static final Set<FindingKind> JOINED = Set.of(FindingKind.FEW_DESCRIPTORS, FindingKind.MEMBER_STUCK);
 
     /** What keeps a cluster from having a leader, the most specific first. */
@@ -34,7 +34,7 @@ final class Causes {
             FindingKind.SLOW_NETWORK,
             FindingKind.MEMBER_STARVED);
 
-    /** These explain only the failures of their own member. */
+    /** The causes that explain failing requests only on the same member. */
     private static final List<FindingKind> OF_OWN_FAILURES =
             List.of(FindingKind.MEMBER_STUCK, FindingKind.MEMBER_CUT_OFF, FindingKind.FULL_QUEUE);
 
@@ -61,7 +61,10 @@ final class Causes {
         return joined.stream().map(Finding.Builder::build).toList();
     }
 
-    /** A symptom that is critical stands above its causes, so it names them. */
+    /**
+     * Adds the likely causes to a symptom. A critical symptom is listed before its less severe causes, so it must point
+     * to them.
+     */
     private static Finding explained(Finding finding, List<Finding> all) {
         List<Finding> own = all.stream()
                 .filter(each -> each.getMembersList().equals(finding.getMembersList()))
@@ -77,7 +80,7 @@ final class Causes {
         return explained.build();
     }
 
-    /** Those of the first kind that has any. */
+    /** The findings of the first kind in the list that has any. */
     private static Stream<Finding> ofKinds(List<FindingKind> kinds, List<Finding> all) {
         return kinds.stream()
                 .map(kind -> all.stream().filter(each -> kind(each) == kind).toList())

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 public final class ClientLoads {
     public static final int ROWS_MAX = 100;
 
-    // What counts as much as one request.
+    // In the weight of a client, this many bytes per second, or this many watchers, count as one request per second.
     private static final double BYTES_PER_REQUEST = 4096;
     private static final double WATCHERS_PER_REQUEST = 100;
 
@@ -91,7 +91,7 @@ public final class ClientLoads {
                 .toList();
     }
 
-    /** Has the names of the first. */
+    /** Adds up two loads. The result has the member, address and user of the first. */
     private static ClientLoad sum(ClientLoad first, ClientLoad second) {
         return first.toBuilder()
                 .setConnections(first.getConnections() + second.getConnections())

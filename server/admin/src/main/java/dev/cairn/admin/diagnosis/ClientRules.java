@@ -11,9 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Names the clients and calls that cause most load. Load is no fault, so this only explains a symptom. Stateless. */
+/**
+ * Names the clients and calls that cause the most load. Load alone is not a fault, so these findings appear only to
+ * explain a symptom. Stateless.
+ */
 final class ClientRules {
-    /** Of users, and of connections. */
+    /** The most users, and the most connections, that a finding names. */
     static final int NAMED_MAX = 3;
 
     /** Below this {@link ClientLoads#weight} of all clients, the cluster counts as idle. */

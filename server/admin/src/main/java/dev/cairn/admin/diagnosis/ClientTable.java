@@ -39,7 +39,7 @@ public final class ClientTable {
     static final int CONNECTIONS_MAX = 4096;
     static final int ROWS_MAX = CONNECTIONS_MAX + 1024;
 
-    /** Rates are those of the last four to six seconds. */
+    /** The interval of {@link #tick}. Rates cover the last two to three intervals. */
     static final Duration TICK = Duration.ofSeconds(2);
 
     private static final int RATE_TICKS = 2;
@@ -56,7 +56,7 @@ public final class ClientTable {
         OTHER
     }
 
-    /** The counters of a row. The first ones are those of the kinds. */
+    /** The counters of a row. The first three must be in the order of {@link Kind}, whose ordinal selects them. */
     private enum Figure {
         READS,
         WRITES,
@@ -67,11 +67,11 @@ public final class ClientTable {
         ERRORS,
         WATCHERS,
         GRANTS,
-        /** The highest start revision since a watcher last ended. */
+        /** The highest start revision of the watchers that were created since a watcher last ended. */
         AWAITED_REVISION
     }
 
-    /** Holds only a hash of the token, which may be long and is secret. */
+    /** The key of a row. It holds only a hash of the token, because the token may be long and is secret. */
     private record Key(Object address, int tokenHash) {}
 
     private record Counts(long nanos, long[] values) {
@@ -84,12 +84,12 @@ public final class ClientTable {
         }
     }
 
-    // Of all clients together, for the timeline.
+    // Reads and writes of all clients together, for the timeline.
     final Histogram readSeconds = Histogram.ofCallSeconds();
     final Histogram writeSeconds = Histogram.ofCallSeconds();
     final LongAdder errors = new LongAdder();
 
-    // These also count logins and the calls for leases.
+    // These cover logins and lease calls too. otherSeconds has only those.
     final Histogram otherSeconds = Histogram.ofCallSeconds();
     final Tallies failures = new Tallies();
     final Tallies rejections = new Tallies();
@@ -108,7 +108,7 @@ public final class ClientTable {
         private final AtomicLongArray figures = new AtomicLongArray(Figure.values().length);
         private final Lookback<Counts> past;
 
-        /** Negative once the row is dropped. */
+        /** The number of open streams; negative once the row is dropped. */
         private final AtomicInteger streams = new AtomicInteger();
 
         private volatile String user = "";
@@ -155,7 +155,7 @@ public final class ClientTable {
             (kind == Kind.READ ? readSeconds : writeSeconds).observeNanos(nanos);
         }
 
-        /** A read or a write has failed for a reason of the server's, or its client has given up. */
+        /** A read or a write has failed with a server error, or its client has given up. */
         public void failed() {
             add(Figure.ERRORS, 1);
             errors.increment();
@@ -181,7 +181,10 @@ public final class ClientTable {
             figures.accumulateAndGet(Figure.AWAITED_REVISION.ordinal(), revision, Math::max);
         }
 
-        /** Counts after some seconds only, by which time all members have a revision that a client has seen. */
+        /**
+         * The highest revision that a watcher of this row has been waiting for since some seconds ago. The delay lets
+         * this member catch up with a revision that the client has seen on another member.
+         */
         private long awaitedRevision() {
             Counts now = counts(tickNanos);
             return now.of(Figure.WATCHERS) == 0
@@ -197,7 +200,10 @@ public final class ClientTable {
             return text(key.address()) + (user.isEmpty() ? "" : " as " + user);
         }
 
-        /** A client that leaks often opens many connections, so those of one program on one host count together. */
+        /**
+         * Names the client by its host, user and user agent. A client that leaks often opens many connections, so the
+         * connections of one program on one host count together.
+         */
         private String host() {
             String agent = Objects.requireNonNullElse(userAgent, "");
             return text(key.address() instanceof InetSocketAddress socket ? socket.getAddress() : key.address())
@@ -232,7 +238,7 @@ public final class ClientTable {
         private ClientLoad load(long member, long nowNanos) {
             Counts now = counts(nowNanos);
             Counts before = past.oldest();
-            // A new row counts as old as the others, so that many short connections add up to their true rate.
+            // Divide by the full period even for a new row, so that many short connections add up to their true rate.
             double seconds = Math.max(nowNanos - before.nanos(), RATE_TICKS * TICK.toNanos()) / 1e9;
             ToDoubleFunction<Figure> rate = figure -> (now.of(figure) - before.of(figure)) / seconds;
             return ClientLoad.newBuilder()
@@ -258,12 +264,12 @@ public final class ClientTable {
         otherSeconds.observeNanos(nanos);
     }
 
-    /** A call has failed for a reason of the server's. */
+    /** A call has failed with a server error. */
     public void failed(Status status) {
         count(failures, status);
     }
 
-    /** A call was refused as its client's mistake. */
+    /** A call was refused with a client error. */
     public void rejected(Status status) {
         count(rejections, status);
     }
@@ -273,12 +279,12 @@ public final class ClientTable {
         if (ETCD_ERRORS.contains(description)) {
             tallies.add(description, "");
         } else {
-            // Other descriptions may contain keys.
+            // Other descriptions may contain keys, so they go into the detail, which only root may see.
             tallies.add(status.getCode().name(), description);
         }
     }
 
-    /** Adds the connections that wait for a revision beyond the next one of these vitals. */
+    /** Adds to the vitals the connections whose watchers wait for a revision beyond the store's next one. */
     void addFutureWatches(Vitals.Builder vitals) {
         for (Client client : rows.values()) {
             long awaited = client.awaitedRevision();
@@ -305,7 +311,9 @@ public final class ClientTable {
         return most("watchers", client -> client.figures.get(Figure.WATCHERS.ordinal()), Client::host);
     }
 
-    /** Counts the grants of the connections that are still listed, also for leases that have ended. */
+    /**
+     * The client with the most lease grants on the connections that still have a row. Leases that have ended count too.
+     */
     Tally mostGrants() {
         return most("recent lease grants", client -> client.figures.get(Figure.GRANTS.ordinal()), Client::host);
     }
@@ -325,7 +333,7 @@ public final class ClientTable {
                 .orElse(Tally.getDefaultInstance());
     }
 
-    /** The row for a call with one response. */
+    /** The row for a unary call. */
     public Client of(@Nullable SocketAddress address, @Nullable String token) {
         Key key = new Key(address == null ? "local" : address, Objects.hashCode(token));
         Client known = rows.get(key);
@@ -373,7 +381,7 @@ public final class ClientTable {
         return address instanceof String name ? name : "unix socket";
     }
 
-    /** Clients choose these texts, and terminals show them. */
+    /** Shortens and escapes a text, because a client has chosen it and a terminal will show it. */
     private static String printable(String text) {
         return KeyText.of(ByteString.copyFromUtf8(text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX))));
     }

@@ -1,6 +1,9 @@
 package dev.cairn.admin.diagnosis;
 
-/** Calls of which a few cost as much as thousands of others. They are no fault, but may explain a symptom. */
+/**
+ * Calls that are so costly that a few of them weigh as much as thousands of others. They are not a fault, but may
+ * explain a symptom.
+ */
 public enum CostlyCall {
     LOGIN("login with a password", 30, FindingKind.FREQUENT_LOGINS, "Clients of %s log in again and again"),
     LARGE_READ(
@@ -13,15 +16,15 @@ public enum CostlyCall {
     /** From this size on, a request or a response is large. */
     public static final long LARGE_BYTES = 250_000;
 
-    /** Members exchange it. */
+    /** The name of the call in the reports that members exchange. */
     final String text;
 
-    /** Fewer in a minute explain nothing. */
+    /** The number of such calls in a minute that raises a finding. */
     final long least;
 
     final FindingKind kind;
 
-    /** With {@code %s} for the member. */
+    /** The summary of the finding, with {@code %s} for the member. */
     final String summary;
 
     CostlyCall(String text, long least, FindingKind kind, String summary) {

@@ -21,7 +21,7 @@ public final class DiagnosisText {
         return text.toString();
     }
 
-    /** NOTICE if there is no finding. */
+    /** The highest severity among the findings; NOTICE if there are none. */
     public static Finding.Severity worst(Diagnosis diagnosis) {
         return diagnosis.getFindingsCount() == 0
                 ? Finding.Severity.NOTICE

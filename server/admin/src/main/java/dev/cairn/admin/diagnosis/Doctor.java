@@ -40,8 +40,8 @@ public final class Doctor {
      * @param usage the largest prefixes; empty if they are not known
      */
     public static Diagnosis diagnose(long asker, List<MemberOverview> rows, UsageResponse usage, Detail detail) {
-        // The rules never see what the caller must not, so no text of theirs can reveal it. Only those that
-        // take the detail see settings.
+        // Remove what the caller must not see before the rules run, so that no finding can reveal it. Settings stay in
+        // the reports, so the rules that show them take the detail as an argument.
         Examination cluster = new Examination(
                 asker, rows.stream().map(row -> visible(row, detail)).toList());
         boolean clientsSuffer = SymptomRules.clientsSuffer(cluster);
@@ -81,7 +81,10 @@ public final class Doctor {
         return diagnosis.build();
     }
 
-    /** The most severe first, and safe to print: members and clients choose parts of the texts. */
+    /**
+     * Sorts the findings, the most severe first. Also escapes their texts, parts of which come from members and
+     * clients.
+     */
     public static List<Finding> sorted(List<Finding> findings) {
         return findings.stream()
                 .map(finding -> finding.toBuilder()
@@ -108,7 +111,7 @@ public final class Doctor {
         vitals.getResourcesBuilderList()
                 .forEach(resource -> resource.getHoldersBuilderList().forEach(Tally.Builder::clearDetail));
         vitals.getFutureWatchesBuilder().clearDetail();
-        // The messages of libraries may contain anything.
+        // Keep only the log messages that a rule knows. Others, such as those of libraries, may contain anything.
         List<Tally> known =
                 vitals.getWarningsList().stream().filter(LogRules::knows).toList();
         vitals.clearWarnings().addAllWarnings(known);

@@ -17,18 +17,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last {@link #EVENTS_MAX} events that one member has seen. They are the differences between its states, so the
- * loops report nothing; a change that is undone before the next observation is missed. One thread observes; any thread
- * reads.
+ * The last {@link #EVENTS_MAX} events that one member has seen. Events are derived by comparing the member's state with
+ * the previous observation, so the server's loops need not report them. A change that is undone between two
+ * observations is missed. One thread observes; any thread reads.
  */
 public final class EventLog {
     static final int EVENTS_MAX = 200;
 
-    /** Members see one event within this time, including the difference of their clocks. */
+    /** Equal events of different members within this time are merged. It allows for the difference of their clocks. */
     private static final long SAME_EVENT_MILLIS = 10_000;
 
     /**
-     * @param current false while the member catches up after its start, and applies what happened long ago
+     * The state of a member at one observation.
+     *
+     * @param current false while the member catches up after its start, and so applies changes that happened long ago
      * @param connected the other members that this one has a connection with
      * @param stalledLoop empty if all loops make progress
      * @param repairing the members that a repair has added and not promoted yet
@@ -47,7 +49,10 @@ public final class EventLog {
             return members.stream().filter(each -> each.id() == id).findAny().orElse(null);
         }
 
-        /** A leader may lose its term and win another between two observations. */
+        /**
+         * Whether there was an election. The term counts too, because a leader may be re-elected between two
+         * observations.
+         */
         boolean hasOtherLeadershipThan(State earlier) {
             return leader != 0 && (leader != earlier.leader || term != earlier.term);
         }
@@ -89,7 +94,8 @@ public final class EventLog {
         if (now.current() && !before.current()) {
             add(Kind.MEMBER, self + " started");
         }
-        // Before its start, a member may not know the leader's name. Nor does it know when the election was.
+        // Record no election until the member has caught up. It may not know the leader's name yet, and does not know
+        // when the election took place.
         if (before.current() && now.leader() == 0 && before.leader() != 0) {
             add(Kind.ELECTION, before.name(before.leader()) + " is no longer the leader");
         } else if (before.current() && now.hasOtherLeadershipThan(before)) {
@@ -168,7 +174,7 @@ public final class EventLog {
         }
     }
 
-    /** The newest events of all members, the newest first. One that several have seen appears once. */
+    /** The newest events of all members, newest first. An event that several members have seen appears once. */
     public static List<ClusterEvent> merge(List<MemberOverview> members) {
         List<ClusterEvent> seen = members.stream()
                 .flatMap(member -> member.getReport().getEventsList().stream())

@@ -35,12 +35,12 @@ final class Examination {
                 .toList();
     }
 
-    /** All zeros for a member that has told none. */
+    /** The vitals of a member; all zeros if it has reported none. */
     static Vitals vitals(MemberOverview member) {
         return member.getReport().getVitals();
     }
 
-    /** All zeros for a member that has told none. */
+    /** The member's window of this length; all zeros if it has reported none. */
     static Window window(MemberOverview member, int seconds) {
         return vitals(member).getWindowsList().stream()
                 .filter(window -> window.getSeconds() == seconds)
@@ -48,12 +48,17 @@ final class Examination {
                 .orElse(Window.getDefaultInstance());
     }
 
-    /** Whether its longest window no longer holds the first minute, in which it catches up and compiles. */
+    /**
+     * Whether the member's longest window no longer includes its first minute, in which it catches up and the JVM
+     * compiles its code.
+     */
     static boolean hasWarmedUp(MemberOverview member) {
         return vitals(member).getUptimeMillis() >= 1000L * (Windows.LONG_SECONDS + Windows.MINUTE_SECONDS);
     }
 
-    /** One late response proves nothing while Raft's messages get through. */
+    /**
+     * Whether a link is broken. A probe that merely timed out does not count while Raft's messages still get through.
+     */
     static boolean isBroken(PeerLink link) {
         return !link.getReached() && (link.getRefused() || !link.getActive());
     }
@@ -63,7 +68,7 @@ final class Examination {
         return responds(member) || isOnlyCutOff(member, members);
     }
 
-    /** The asker does not reach it, but another member does. */
+    /** Whether the asker cannot reach the member, although another member can. */
     private boolean isOnlyCutOff(MemberOverview member, List<MemberOverview> rows) {
         List<PeerLink> toIt = new ArrayList<>();
         boolean broken = false;
@@ -83,8 +88,9 @@ final class Examination {
     }
 
     /**
-     * The leader of the highest term. Followers believe in a dead one until their election timeout. One whose report is
-     * only late may well lead.
+     * The leader that is reported for the highest term; 0 if there is none. Followers keep naming a dead leader until
+     * their election timeout. So the name is discarded if that member does not respond and no majority does either. It
+     * is kept if the leader's report merely timed out.
      */
     private static long leaderOf(List<MemberOverview> rows) {
         long named = rows.stream()
@@ -123,7 +129,7 @@ final class Examination {
         return row.getReport().hasVitals() ? State.HEALTHY : State.UNKNOWN;
     }
 
-    /** 0 if there is none. */
+    /** The ID of the leader; 0 if there is none. */
     long leader() {
         return leader;
     }
@@ -133,7 +139,7 @@ final class Examination {
         return hasQuorum(members);
     }
 
-    /** With their states, in the order of their names. */
+    /** All members with their states, sorted by name. */
     List<MemberOverview> members() {
         return members;
     }
@@ -142,7 +148,10 @@ final class Examination {
         return members.stream().filter(condition).toList();
     }
 
-    /** The member with vitals that has applied most. It has the newest alarms and revisions. */
+    /**
+     * The member that has applied the most entries, among those that report vitals. It has the newest alarms and
+     * revisions.
+     */
     MemberOverview newest() {
         return members.stream()
                 .filter(member -> member.getReport().hasVitals())
@@ -154,7 +163,7 @@ final class Examination {
         return members.stream().map(Examination::vitals).mapToLong(figure).max().orElse(0);
     }
 
-    /** Empty for an ID that is no member's. */
+    /** Empty if no member has this ID. */
     Optional<MemberOverview> member(long id) {
         return members.stream().filter(member -> member.getId() == id).findAny();
     }

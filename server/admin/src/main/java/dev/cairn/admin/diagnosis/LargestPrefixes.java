@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 
 /**
- * Finds the prefixes that take most space. That needs scans of the store, so all callers share one count, and it is
- * repeated only after ten times its duration. Thread-safe; never blocks.
+ * Finds the prefixes that take the most space. That requires scans of the store, so all callers share one result, and a
+ * new count starts only after ten times the duration of the last. Thread-safe; never blocks.
  */
 public final class LargestPrefixes {
     private static final int GROUPS_MAX = 3;
@@ -38,12 +38,18 @@ public final class LargestPrefixes {
                 NanoClock.SYSTEM);
     }
 
-    /** Completes normally within a second: with the previous count if a new one takes longer, or else with none. */
+    /**
+     * Completes normally within a second. If a new count takes longer, the result is the previous count, or empty if
+     * there is none.
+     */
     public CompletableFuture<UsageResponse> get() {
         return counts.getOr(WAIT, () -> last);
     }
 
-    /** Descends while one prefix has nearly everything, as {@code /registry/} has. */
+    /**
+     * Counts the prefixes. While one prefix holds nearly everything, as {@code /registry/} does for Kubernetes, the
+     * count descends into it.
+     */
     private UsageResponse count() {
         try {
             UsageResponse usage = below(ByteString.EMPTY);
@@ -60,7 +66,7 @@ public final class LargestPrefixes {
             }
             last = usage;
         } catch (KvException e) {
-            // Compactions kept coming in between; the next count will do.
+            // Compactions have interrupted every attempt. Keep the previous count until the next call.
         }
         return last;
     }

@@ -10,9 +10,11 @@ import java.util.List;
 /** Findings from the warnings that members have logged in the last minute. Stateless. */
 final class LogRules {
     /**
-     * @param message the start of the line's message
-     * @param least fewer lines than this happen in a sound cluster
-     * @param summary with {@code %s} for the member
+     * A log message that leads to a finding.
+     *
+     * @param message the start of the message
+     * @param least the number of such lines in a minute that raises the finding. Fewer can occur in a healthy cluster.
+     * @param summary the summary of the finding, with {@code %s} for the member
      */
     record Rule(String message, long least, FindingKind kind, Severity severity, String summary) {}
 
@@ -67,7 +69,7 @@ final class LogRules {
         return new Rule(message, least, kind, Severity.WARNING, summary);
     }
 
-    /** Whether a rule has this message. Those are fixed texts, which anyone may see. */
+    /** Whether a rule matches this message. Such messages are fixed texts, so any caller may see them. */
     static boolean knows(Tally line) {
         return RULES.stream().anyMatch(rule -> line.getText().startsWith(rule.message()));
     }
@@ -77,7 +79,7 @@ final class LogRules {
         for (MemberOverview member : cluster.members()) {
             for (Tally line : Examination.vitals(member).getWarningsList()) {
                 for (Rule rule : RULES) {
-                    // A member under repair calls with its old ID, and is called by it.
+                    // During a repair, messages from and to the removed member ID are expected.
                     boolean isOfRepair = rule.kind() == FindingKind.FOREIGN_PEER
                             && Examination.vitals(member).getRecentRepair();
                     if (line.getText().startsWith(rule.message()) && line.getCount() >= rule.least() && !isOfRepair) {

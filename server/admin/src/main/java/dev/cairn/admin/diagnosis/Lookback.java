@@ -31,7 +31,7 @@ final class Lookback<T> {
         }
     }
 
-    /** The value of that many steps before the newest, or the first one. */
+    /** The value that was added {@code steps} values before the newest, or the first value if there are fewer. */
     T oldest() {
         synchronized (values) {
             return values.getFirst();

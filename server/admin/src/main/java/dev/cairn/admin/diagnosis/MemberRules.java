@@ -17,16 +17,16 @@ import java.util.stream.Stream;
 
 /** Findings about the leader and the state of each member. Stateless. */
 final class MemberRules {
-    /** In ten minutes, without those that a leader has asked for. */
+    /** The number of elections in ten minutes that raises a finding. Leadership transfers do not count. */
     private static final long ELECTIONS_MIN = 4;
 
     private static final long SLOW_MEDIAN_MICROS = 50_000;
     private static final long MEDIAN_SYNCS_MIN = 3;
 
-    /** A bound of the histogram, so only a sync that really took longer exceeds it. */
+    /** This is a bucket bound of the histogram, so the interpolated p99 exceeds it only if a sync really did. */
     private static final long SLOW_P99_MICROS = 512_000;
 
-    /** The default election timeout, and nearly a bound of the histogram. */
+    /** About the default election timeout, rounded up to a bucket bound of the histogram. */
     private static final long STALLED_SYNC_MILLIS = 1024;
 
     private static final long SLOW_COMMIT_MICROS = 256_000;
@@ -55,7 +55,10 @@ final class MemberRules {
         return findings;
     }
 
-    /** Earlier releases do not count them, so the others' count stands in. */
+    /**
+     * The leadership transfers that the member has seen. Earlier releases do not count them, so the highest count of
+     * the other members is used instead.
+     */
     private static long handOvers(Examination cluster, MemberOverview member) {
         return member.getInstance() == 0
                 ? cluster.highest(Vitals::getHandOvers)
@@ -154,7 +157,7 @@ final class MemberRules {
                 + "; a sound disk takes less than 10 ms"));
     }
 
-    /** Finds a disk that gets few writes, or that stalls from time to time. */
+    /** Checks the longer windows, which reveal a slow disk that gets few writes, or one that stalls only at times. */
     private static Optional<Finding.Builder> slowForLonger(MemberOverview member, Finding.Builder finding) {
         Window minute = Examination.window(member, Windows.MINUTE_SECONDS);
         Window longer = Examination.window(member, Windows.LONG_SECONDS);
@@ -163,7 +166,8 @@ final class MemberRules {
                 && (syncs.getP50Micros() >= SLOW_MEDIAN_MICROS || syncs.getP99Micros() > 2 * SLOW_P99_MICROS)) {
             finding.addEvidence("syncs of the log" + SymptomRules.during(minute) + ": " + Texts.latency(syncs));
         }
-        // The sync took at least half of its bound. A pause of the process lengthens it too.
+        // The histogram gives the upper bound of the longest sync's bucket, so the sync took at least half of that. A
+        // pause of the process lengthens a sync too, so the sync must be longer than the pauses.
         long longestMillis = minute.getLongestSyncMicros() / 2000;
         if (longestMillis >= STALLED_SYNC_MILLIS && longestMillis > minute.getPausedMillis()) {
             finding.addEvidence("a sync of the log took more than " + Texts.duration(Duration.ofMillis(longestMillis))

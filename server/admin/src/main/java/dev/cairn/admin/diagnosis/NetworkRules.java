@@ -17,20 +17,23 @@ import java.util.function.Predicate;
 final class NetworkRules {
     private static final long SLOW_MICROS = 150_000;
 
-    /** Normal between regions, so it counts only while clients suffer. */
+    /** Such round trips are normal between regions, so they count only while calls fail or are slow. */
     private static final long NOTABLE_MICROS = 25_000;
 
-    /** Waiting for a processor lengthens even the shortest round trip by some milliseconds. */
+    /** The same limit if a member is short of CPU, which lengthens even its shortest round trip. */
     private static final long STARVED_NOTABLE_MICROS = 75_000;
 
-    // Packets are being lost if both are reached.
+    // A host counts as losing packets if its retransmissions reach both limits.
     private static final long RESENT_SEGMENTS_MIN = 20;
     private static final long RESENT_PERCENT_MIN = 2;
 
-    /** In ten minutes. A restart causes one. */
+    /** The number of lost contacts in ten minutes that raises a finding. A restart causes one. */
     private static final long LOSSES_MIN = 3;
 
-    /** More than the reports can be apart. The members' probes find smaller differences, and log them. */
+    /**
+     * The clock difference that raises a finding. It must exceed the time between two members' reports. The members'
+     * own probes find smaller differences, and log them.
+     */
     private static final long CLOCK_MILLIS_MIN = 5000;
 
     private record Direction(MemberOverview from, PeerLink link) {}
@@ -74,7 +77,7 @@ final class NetworkRules {
                                 findings.add(finding.addMembers(one.getId()).addMembers(other.getId())));
             }
         }
-        // The segments of other processes count too, so they only explain other findings.
+        // Retransmissions include those of other processes on the host, so report them only to explain other findings.
         if (clientsSuffer || !findings.isEmpty()) {
             cluster.membersThat(NetworkRules::losesPackets).forEach(member -> findings.add(packetLoss(member)));
         }
@@ -82,7 +85,10 @@ final class NetworkRules {
         return findings;
     }
 
-    /** Both directions take the same way, so one that is fast clears the network. */
+    /**
+     * The evidence for a slow network. Both members measure the same route, so if either finds it fast, the network is
+     * not at fault.
+     */
     private static List<String> slowness(List<Direction> both, boolean starved, boolean clientsSuffer) {
         long slowMicros = !clientsSuffer ? SLOW_MICROS : starved ? STARVED_NOTABLE_MICROS : NOTABLE_MICROS;
         List<Direction> measured = both.stream()
@@ -96,12 +102,16 @@ final class NetworkRules {
                 : List.of();
     }
 
-    /** 0 if unknown. The average also holds each wait for a processor, long after it has ended. */
+    /**
+     * The round trip of a link; 0 if it is unknown. The shortest recent trip is preferred, because the average also
+     * includes waits for a CPU, even long after they have ended.
+     */
     private static long roundTripMicros(PeerLink link, boolean starved) {
         if (link.getShortestTripMicros() > 0) {
             return link.getShortestTripMicros();
         }
-        // A link that is too slow for a trip within the time of a report leaves only the average.
+        // If no trip finished in time for the report, only the average is left. Distrust it if a member is short of
+        // CPU, unless it is very high.
         return starved && link.getRoundTripMicros() < 2 * SLOW_MICROS ? 0 : link.getRoundTripMicros();
     }
 

@@ -13,7 +13,9 @@ import java.util.List;
 
 /** Findings about the files, descriptors, queues and processor time of each member. Stateless. */
 final class ResourceRules {
-    /** What a member keeps from its clients, or half of all if that is less. */
+    /**
+     * The descriptors that a member reserves for itself and denies to clients. It reserves at most half of its limit.
+     */
     private static final long RESERVED_DESCRIPTORS = 256;
 
     private static final long PAUSED_MILLIS_MIN = 3000;
@@ -29,7 +31,10 @@ final class ResourceRules {
         return findings;
     }
 
-    /** Such a member is late with everything, also with the probes that measure the network. */
+    /**
+     * Whether the member was paused or waits for a CPU. Such a member is late with everything, including the probes
+     * that measure the network.
+     */
     static boolean isStarved(MemberOverview member) {
         return waitsForProcessor(member)
                 || Examination.window(member, Windows.MINUTE_SECONDS).getPausedMillis() > 0;

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 
 /** Findings from comparing the members' settings, versions and addresses. Stateless. */
 final class SettingRules {
-    // Compaction is too early if this many calls in a minute, and this share of all reads, ask for lost revisions.
+    // Compaction is too early if this many calls in a minute, and this share of all reads, ask for compacted revisions.
     private static final long COMPACTED_CALLS_MIN = 10;
     private static final long COMPACTED_PERCENT_MIN = 10;
 
@@ -88,7 +88,7 @@ final class SettingRules {
         return member.hasReport() ? "Cairn " + member.getReport().getRelease() : "etcd " + member.getVersion();
     }
 
-    /** The members by their value, without those whose value is empty. */
+    /** Groups the members by a value. Members whose value is empty are left out. */
     private static Map<String, List<MemberOverview>> groups(
             Examination cluster, Function<MemberOverview, String> value) {
         return cluster.members().stream()
@@ -124,7 +124,10 @@ final class SettingRules {
         return members.stream().map(Texts::name).collect(Collectors.joining(", "));
     }
 
-    /** The links show whether a peer URL works, so a mismatch only explains one that does not. */
+    /**
+     * Whether another member cannot reach this one. A mismatch of peer URLs is reported only then, because working
+     * links prove that the URLs are usable.
+     */
     private static boolean isUnreached(Examination cluster, MemberOverview member) {
         return cluster.members().stream()
                 .flatMap(other -> Examination.vitals(other).getLinksList().stream())
@@ -141,7 +144,10 @@ final class SettingRules {
                 .addEvidence(detail == Detail.PUBLIC ? "log in to see the URLs" : address.getDetail());
     }
 
-    /** A name may be that of a load balancer. A loopback address cannot be, and is the default. */
+    /**
+     * Reports members that advertise the same client URL. That is only a notice if the URL may be a load balancer's. A
+     * loopback address cannot be one, and is most likely a default that nobody changed.
+     */
     private static List<Finding.Builder> sharedClientUrls(Examination cluster) {
         return groups(cluster, member -> String.join(",", member.getClientUrlsList())).entrySet().stream()
                 .filter(group -> group.getValue().size() > 1)

@@ -27,7 +27,7 @@ enum SharedSetting {
     UNSAFE_NO_FSYNC(ServerConfig::unsafeNoFsync, "a member with it loses acknowledged writes in a power failure"),
     FORCE_NEW_CLUSTER(ServerConfig::forceNewCluster, "a member with it leaves the cluster at its next start"),
     BACKUP_URL(SharedSetting::bucket, "the backups go to another place after an election"),
-    /** Its value is the fingerprint of the key, which only the provider of tokens knows. */
+    /** The value is the fingerprint of the key. Only the token provider knows it, so {@link #of} fills it in. */
     AUTH_TOKEN(config -> "", "a token of one member is refused by another"),
 
     // A difference in these is only a notice.

@@ -24,10 +24,10 @@ import java.util.Optional;
 final class SpaceRules {
     private static final double LOW_SPACE_SHARE = 0.8;
 
-    /** Room for the current segment of the log and the next one. */
+    /** Room for the current segment of the WAL and the next one. */
     private static final long DISK_CRITICAL_BYTES = 128_000_000;
 
-    // A disk is nearly full if it is below both.
+    // A disk is nearly full if its free space is below both limits.
     private static final double DISK_WARNING_SHARE = 0.1;
     private static final long DISK_WARNING_BYTES = 2_000_000_000;
 
@@ -91,7 +91,11 @@ final class SpaceRules {
         return findings;
     }
 
-    /** Empty unless the quota is near at this pace. Growth between two regular compactions says little. */
+    /**
+     * Describes the store's growth if it will soon reach the quota at this pace; otherwise empty. Growth between two
+     * regular compactions says little. So the pace of ten minutes counts only if there was no compaction in that time,
+     * and the pace of one minute only if half of the quota is used.
+     */
     private static Optional<String> growth(MemberOverview member) {
         boolean uncompacted = vitals(member).getUncompactedMillis() >= 1000L * Windows.LONG_SECONDS;
         boolean lasting = uncompacted && Examination.hasWarmedUp(member);
@@ -132,7 +136,7 @@ final class SpaceRules {
         return finding;
     }
 
-    /** 0 without a quota. */
+    /** The share of the quota that is in use; 0 without a quota. */
     private static double usedShare(MemberOverview member) {
         MemberReport report = member.getReport();
         return report.getDbQuotaBytes() <= 0 ? 0 : (double) report.getDbBytesInUse() / report.getDbQuotaBytes();
@@ -164,7 +168,7 @@ final class SpaceRules {
         return facts;
     }
 
-    /** Only the leader's setting has an effect. */
+    /** The vitals of the leader if it has reported any, because only the leader's compaction setting has an effect. */
     private static Vitals compactor(Examination cluster) {
         return vitals(cluster.member(cluster.leader())
                 .filter(leader -> leader.getReport().hasVitals())

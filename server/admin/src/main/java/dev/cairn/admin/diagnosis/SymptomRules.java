@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Findings about what clients suffer, whatever the cause. Stateless. */
+/** Findings about the failures and delays that clients see, whatever their cause. Stateless. */
 final class SymptomRules {
     private static final long FAILURES_MIN = 3;
     private static final long CRITICAL_FAILURES_MIN = 20;
@@ -29,21 +29,24 @@ final class SymptomRules {
     private static final long EXPIRED_LEASES_MIN = 100;
     private static final int TALLIES_MAX = 4;
 
-    /** A start logs its warnings once, or once for each URL. */
+    /** The number of times that a warning must be logged to count. A start logs its warnings once, or once per URL. */
     private static final long LOGGED_MIN = 3;
 
     private static final long MEDIAN_CALLS_MIN = 5;
     private static final long SLOW_MEDIAN_MICROS = 100_000;
 
-    /** A bound of the histogram. */
+    /** About one second. This is a bucket bound of the histogram, so interpolation cannot cause a false finding. */
     private static final long SLOW_P99_MICROS = 1_048_576;
 
     private static final long LASTING_P99_MICROS = 150_000;
 
-    /** A sound login takes a tenth of a second, for its hash. */
+    /** Logins may take this many times as long as other calls. Hashing the password alone takes a tenth of a second. */
     private static final long LOGIN_FACTOR = 5;
 
-    /** A single one is the client's matter. If many calls end so, something has changed under the clients. */
+    /**
+     * Errors that are the client's problem if they are rare. If many calls get them, the cluster has probably changed
+     * in a way that its clients have not noticed.
+     */
     private static final Set<String> SUSPECT_REJECTIONS = Set.of(
             EtcdError.INVALID_AUTH_TOKEN.message(),
             EtcdError.AUTH_OLD_REVISION.message(),
@@ -78,7 +81,7 @@ final class SymptomRules {
         String summary = "Requests fail on " + Texts.name(member);
         Optional<Finding.Builder> worst = Stream.of(Windows.MINUTE_SECONDS, Windows.SHORT_SECONDS)
                 .flatMap(seconds -> failingCalls(window(member, seconds), summary).stream())
-                // The short window shows an outage that has just begun under a heavy load.
+                // Take the worse window. Under heavy load, only the short one shows an outage that has just begun.
                 .max(Comparator.comparing(Finding.Builder::getSeverity));
         if (worst.isPresent()) {
             return Optional.of(worst.get().addAllEvidence(circumstances(member)));
@@ -136,7 +139,7 @@ final class SymptomRules {
         return Optional.empty();
     }
 
-    /** What may explain a symptom, but is no fault by itself. */
+    /** Facts that may explain a symptom, but are not faults by themselves. */
     private static List<String> circumstances(MemberOverview member) {
         Vitals vitals = vitals(member);
         List<String> facts = new ArrayList<>();
@@ -179,7 +182,10 @@ final class SymptomRules {
                         .addEvidence("at least " + count + " have not caught up for ten seconds"));
     }
 
-    /** Without a leader, the members that respond may all be behind. */
+    /**
+     * Reports watchers that wait for a future revision. That requires a healthy member that is up to date, because
+     * without a leader all members that respond may be behind.
+     */
     private static Optional<Finding.Builder> futureWatches(Examination cluster, MemberOverview member) {
         Vitals vitals = vitals(member);
         long revision = cluster.highest(Vitals::getRevision);

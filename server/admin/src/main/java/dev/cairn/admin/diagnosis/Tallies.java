@@ -38,7 +38,7 @@ final class Tallies {
         return totals;
     }
 
-    /** The most frequent first. */
+    /** The calls that were counted since these totals, the most frequent text first. */
     List<Tally> since(Map<String, Long> before) {
         return counters.entrySet().stream()
                 .map(each -> Tally.newBuilder()

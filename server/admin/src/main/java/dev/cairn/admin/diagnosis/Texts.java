@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 public final class Texts {
     private Texts() {}
 
-    /** The ID of a member that has not published a name. */
+    /** The name of the member, or its ID if it has not published a name. */
     public static String name(MemberOverview member) {
         return name(member.getId(), member.getName());
     }
@@ -24,7 +24,10 @@ public final class Texts {
         return published.isEmpty() ? MemberIdentity.hex(id) : printable(published);
     }
 
-    /** With {@code %XX} for what a terminal would act on. Unlike a key, the result may be passed in again. */
+    /**
+     * Escapes as {@code %XX} the characters that a terminal would act on. Unlike in a key, {@code %} itself is not
+     * escaped, so escaping a text twice changes nothing.
+     */
     public static String printable(String text) {
         return Stream.of(text.split("%", -1))
                 .map(part -> KeyText.of(ByteString.copyFromUtf8(part)))
@@ -41,7 +44,10 @@ public final class Texts {
                 + (tally.getDetail().isEmpty() ? "" : " (" + tally.getDetail() + ")");
     }
 
-    /** Rounded down to a unit of which it has at least two. */
+    /**
+     * Formats a duration, rounded down, in the largest unit of which it has at least two: 90 seconds are {@code 90 s},
+     * and 150 seconds are {@code 2 min}.
+     */
     public static String duration(Duration time) {
         if (time.toDays() >= 2) {
             return time.toDays() + " days";

@@ -101,7 +101,7 @@ public final class Timeline {
         return Math.round(1e6 * seconds);
     }
 
-    /** Those that the request asks for. */
+    /** The samples within the period that the request asks for. */
     public static List<Sample> select(List<Sample> samples, TimelineRequest request) {
         long nowMillis = System.currentTimeMillis();
         return samples.stream()

@@ -17,7 +17,10 @@ import java.util.stream.Stream;
 /** Findings about backups, certificates and the audit. Stateless. */
 final class UpkeepRules {
 
-    /** Or a quarter of its lifetime if that is less, so that short-lived certificates are not always reported. */
+    /**
+     * How long before its expiry a certificate is reported. A quarter of its lifetime applies if that is less, so that
+     * short-lived certificates are not always reported.
+     */
     private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
 
     private UpkeepRules() {}
@@ -70,7 +73,7 @@ final class UpkeepRules {
                 evidence);
     }
 
-    /** No evidence, no finding. */
+    /** Returns a finding if there is any evidence for it. */
     static Optional<Finding.Builder> findingOf(
             FindingKind kind, Severity severity, String summary, List<String> evidence) {
         return evidence.isEmpty()

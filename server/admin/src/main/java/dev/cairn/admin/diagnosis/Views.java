@@ -14,9 +14,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Compares the diagnoses of several endpoints, and makes one of them. Stateless. */
+/** Compares the diagnoses of several endpoints, and merges them into one. Stateless. */
 public final class Views {
-    /** A member that is cut off concludes these about the members that it does not reach. */
+    /**
+     * The findings that a member makes about peers which do not answer it. They are wrong if the network is cut
+     * instead.
+     */
     private static final Set<String> OF_SILENCE =
             Set.of(FindingKind.MEMBER_DOWN.text(), FindingKind.MEMBER_STUCK.text());
 
@@ -35,8 +38,10 @@ public final class Views {
     }
 
     /**
-     * @param views by endpoint; at least one
-     * @param more what the caller has found out about the endpoints
+     * Merges the diagnoses, starting from the {@link #best} one.
+     *
+     * @param views the diagnosis of each endpoint; at least one
+     * @param more the caller's own findings about the endpoints
      */
     public static Diagnosis merge(Map<String, Diagnosis> views, List<Finding> more) {
         Diagnosis best = views.get(best(views));
@@ -77,12 +82,15 @@ public final class Views {
                 .build();
     }
 
-    /** The member of this view responds to clients, but not to the member of the best view. */
+    /**
+     * Corrects the findings for a member that responds to clients, but did not answer the member of the best view. It
+     * is not down, so either its report was late or the network between the two is cut.
+     */
     private static void addUnseen(Diagnosis best, Diagnosis view, boolean timedOut, Collection<Finding> findings) {
         long id = view.getMember();
         findings.removeIf(finding -> OF_SILENCE.contains(finding.getKind())
                 && finding.getMembersList().equals(List.of(id)));
-        // It has accepted the connection and follows the same leader, so its report was only late.
+        // The member has accepted the connection and follows the same leader, so its report was only late.
         boolean late = timedOut && view.getLeader() != 0 && view.getLeader() == best.getLeader();
         if (late) {
             findings.add(FindingKind.MEMBER_STUCK
@@ -146,7 +154,11 @@ public final class Views {
                 .orElse(Texts.name(id, ""));
     }
 
-    /** Cluster IDs do not tell: clusters from one manifest share theirs, and so do the parts of a forced one. */
+    /**
+     * Whether two diagnoses describe one cluster. Cluster IDs cannot show that: clusters that were created from one
+     * manifest share their ID, and so do a forced cluster and its former peers. So this compares members, their
+     * processes and their leaders.
+     */
     private static boolean isSameCluster(Diagnosis one, Diagnosis other) {
         boolean shared = false;
         for (MemberOverview here : one.getMembersList()) {

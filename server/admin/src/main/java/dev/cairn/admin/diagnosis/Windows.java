@@ -10,7 +10,10 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What a member has done in three periods that end now. Each is up to one {@link #TICK} too long. Thread-safe. */
+/**
+ * What a member has done in the last ten seconds, the last minute and the last ten minutes. Each window may be up to
+ * one {@link #TICK} longer. Thread-safe.
+ */
 final class Windows {
     static final Duration TICK = Duration.ofSeconds(5);
     static final Duration PULSE = Duration.ofMillis(100);
@@ -19,7 +22,7 @@ final class Windows {
     static final int MINUTE_SECONDS = 60;
     static final int LONG_SECONDS = 600;
 
-    /** Shorter delays are those of any busy machine. */
+    /** The shortest delay that counts as a pause. Shorter delays occur on any busy machine. */
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(300);
 
     private record Totals(
@@ -54,7 +57,10 @@ final class Windows {
         }
     }
 
-    /** Call every {@link #PULSE}, on a thread that waits for nothing else: it is late only if the process pauses. */
+    /**
+     * Call this every {@link #PULSE}, on a thread that waits for nothing else. A late call then means that the whole
+     * process was paused.
+     */
     void pulse(long nowNanos) {
         long late = nowNanos - pulseNanos - PULSE.toNanos();
         if (pulsing && late >= PAUSE_NANOS_MIN) {

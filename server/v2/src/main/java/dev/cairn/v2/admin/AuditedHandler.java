@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the requests of the v2 API in the audit, and their logins. Thread-safe.
  *
- * <p>Each request brings its password. A wrong one is always recorded; the right one once for a connection, and again
- * after as long as a token of v3 lasts by default.
+ * <p>A v2 client sends its password with every request. A wrong password is always passed to the audit. A correct one
+ * is recorded once per connection, and again after five minutes, which is the default lifetime of a v3 token.
  */
 public final class AuditedHandler implements HttpHandler {
     private static final long LOGIN_NANOS = TimeUnit.MINUTES.toNanos(5);
@@ -87,7 +87,7 @@ public final class AuditedHandler implements HttpHandler {
                 .thenComposeAsync(done -> responded, connection.eventLoop());
     }
 
-    /** Null if no password was checked. */
+    /** The login that this request implies; null if no password was checked. */
     private static AuditRecord.@Nullable Action loginOf(HttpRequest request, Requester who) {
         String name = Requesters.nameIn(request);
         return name == null || who.kind() == Requester.Kind.AUTH_DISABLED

@@ -58,7 +58,10 @@ final class AuditedRequest {
                 wrote);
     }
 
-    /** The node as the store names it, and what is below it if the request may reach that. */
+    /**
+     * The keys that a request touches: the node under its cleaned path, and everything below the node if the request
+     * may reach that.
+     */
     private static List<AuditRecord.Keys> keysOf(HttpRequest request, String operation) {
         String given = request.path().substring(KEYS.length());
         String path = KEYS + Paths.clean(given);
@@ -79,7 +82,10 @@ final class AuditedRequest {
         return new AuditRecord.Keys(operation, KeyRange.single(ByteString.copyFromUtf8(path)));
     }
 
-    /** The server chooses the name of a key in order. The response has it, unless the client has asked for none. */
+    /**
+     * Returns the action with the key that a POST has created. The server chooses the name of such a key, so it is
+     * taken from the response, unless the client has asked for a response without the node.
+     */
     private AuditRecord.Action withCreatedKey(HttpResponse response) {
         try {
             JsonBody node = JsonBody.parse(new String(response.body(), StandardCharsets.UTF_8), "")
@@ -116,7 +122,7 @@ final class AuditedRequest {
             }
             return subject.toString();
         } catch (ConfigException e) {
-            // The request needs no body, or is refused.
+            // The request needs no body, or its handler refuses it as malformed.
             return "";
         }
     }
@@ -128,7 +134,7 @@ final class AuditedRequest {
         }
     }
 
-    /** The role root comes first, because a long subject is cut. */
+    /** Adds a list to the subject. The role root comes first, so that it stays visible if a long subject is cut. */
     private static void add(StringJoiner subject, String name, @Nullable List<String> values) {
         if (values != null && !values.isEmpty()) {
             subject.add(name + "="

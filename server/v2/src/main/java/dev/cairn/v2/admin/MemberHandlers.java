@@ -137,7 +137,10 @@ final class MemberHandlers {
                                 })));
     }
 
-    /** The URLs, sorted. Null if the request has none; it has been answered with an error then. */
+    /**
+     * The peer URLs in the request, sorted. If there are no valid ones, this completes the response with an error and
+     * returns null.
+     */
     private static @Nullable List<String> peerUrls(HttpRequest request, CompletableFuture<HttpResponse> response) {
         HttpResponse refused = Replies.refuseContentType(request);
         if (refused != null) {

@@ -25,7 +25,7 @@ final class PathPermissions {
         this.prefix = prefix;
     }
 
-    /** The v2 equivalent of v3 permissions. Has no lists if there is none, like a new role in etcd. */
+    /** The v2 equivalent of v3 permissions. If there is none, both lists are null, as for a new role in etcd. */
     PathAccess pathsOf(List<Permission> permissions) {
         TreeSet<String> read = new TreeSet<>();
         TreeSet<String> write = new TreeSet<>();

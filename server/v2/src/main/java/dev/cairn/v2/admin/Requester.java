@@ -5,8 +5,8 @@ import dev.cairn.auth.AuthInfo;
 /**
  * Immutable. The sender of a request to the v2 API.
  *
- * @param identity the user, with the auth revision at which the password was verified; for other senders without a
- *     name, with the revision at which they were identified
+ * @param identity for a user, the name and the auth revision at which the password was verified; for a guest, an empty
+ *     name and the revision at which the request was identified
  */
 public record Requester(Kind kind, AuthInfo identity) {
     /** How the sender was identified. */

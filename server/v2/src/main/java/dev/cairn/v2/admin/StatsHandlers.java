@@ -125,7 +125,7 @@ final class StatsHandlers {
         return clock.getZone();
     }
 
-    /** The number in Go's format for values of this size. */
+    /** Formats a number without an exponent or trailing zeros, as Go does for values of this size. */
     private static String number(double value) {
         return value == 0
                 ? "0"

@@ -92,7 +92,8 @@ final class UserPlans {
                 return Plan.refuse(AuthRefusal.conflict("Revoking ungranted role " + role + " for user " + name));
             }
         }
-        // etcd distinguishes between a user who never had roles and one with an empty list, so this counts as a change.
+        // A request that changes nothing is refused, unless the user has no roles. etcd counts that case as a change,
+        // because it distinguishes a user who never had roles from one with an empty list.
         if (requested.password().isEmpty()
                 && !before.isEmpty()
                 && List.copyOf(roles).equals(before)) {
