@@ -9,7 +9,6 @@ import dev.cairn.proto.etcdserverpb.WatchResponse;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /** What a client has learnt of its cluster, from any of its members. Thread-safe. */
 final class ClusterState {
@@ -37,10 +36,7 @@ final class ClusterState {
 
     /** Notes the revision of any response that shows keys. */
     void observe(Object response) {
-        ResponseHeader header = headerOf(response);
-        if (header != null) {
-            revision.accumulateAndGet(header.getRevision(), Math::max);
-        }
+        revision.accumulateAndGet(headerOf(response).getRevision(), Math::max);
     }
 
     /** A linearizable read has shown less than was known before it began, so the cluster was restored from a backup. */
@@ -48,7 +44,7 @@ final class ClusterState {
         revision.set(restored);
     }
 
-    private static @Nullable ResponseHeader headerOf(Object response) {
+    private static ResponseHeader headerOf(Object response) {
         if (response instanceof RangeResponse range) {
             return range.getHeader();
         }
@@ -61,7 +57,7 @@ final class ClusterState {
         if (response instanceof TxnResponse txn) {
             return txn.getHeader();
         }
-        return response instanceof WatchResponse watch ? watch.getHeader() : null;
+        return response instanceof WatchResponse watch ? watch.getHeader() : ResponseHeader.getDefaultInstance();
     }
 
     String token() {

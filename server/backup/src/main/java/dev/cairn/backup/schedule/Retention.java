@@ -82,8 +82,8 @@ record Retention(long count, Duration interval, Instant now) {
      * without its segments.
      *
      * @param ancestors the files that the member's state descends from
-     * @param shortOfRoom whether to delete all expired full backups, regardless of the first and the third condition.
-     *     The newest full backup is kept even then.
+     * @param shortOfRoom whether to waive the first condition. The other two still protect the promised history: with a
+     *     count of 3, an interval of 6 hours and backups aged 40, 30 and 3 hours, only the oldest one is deleted.
      */
     List<Path> unneeded(Catalog ancestors, boolean shortOfRoom) {
         List<Full> fulls = ancestors.fulls();
@@ -94,7 +94,7 @@ record Retention(long count, Duration interval, Instant now) {
         for (int i = 0; i < fulls.size(); i++) {
             expired = isExpired(fulls.get(i).time()) ? i + 1 : expired;
         }
-        int deleted = Math.min(expired, shortOfRoom ? fulls.size() - 1 : surplus(fulls, count));
+        int deleted = Math.min(expired, surplus(fulls, shortOfRoom ? 1 : count));
         List<Full> kept = fulls.subList(deleted, fulls.size());
         Set<Path> needed = files(ancestors, kept);
         // A segment that precedes all full backups of a directory may be waiting for its upload. So it is deleted only
