@@ -6,6 +6,7 @@ import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -61,7 +62,7 @@ final class ClusterState {
     }
 
     String token() {
-        return token.get();
+        return Objects.requireNonNull(token.get());
     }
 
     void useToken(String used) {
@@ -71,6 +72,6 @@ final class ClusterState {
     }
 
     void forgetToken(String refused) {
-        token.updateAndGet(latest -> latest.equals(refused) ? "" : latest);
+        token.updateAndGet(latest -> refused.equals(latest) ? "" : latest);
     }
 }
