@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.client.EtcdClient;
 import dev.cairn.embedded.EmbeddedEtcd;
 import java.io.File;
 import java.nio.file.Files;
@@ -46,7 +47,7 @@ class JarTest {
             assertThat(jar.stream()
                             .map(JarEntry::getName)
                             .filter(name -> !name.endsWith("/"))
-                            .filter(name -> !name.matches("dev/cairn/(client|embedded|shaded)/.*"
+                            .filter(name -> !name.matches("dev/cairn/(embedded|shaded)/.*"
                                             + "|META-INF/([A-Z]|maven/|services/dev.cairn.shaded).*")
                                     || name.contains("logback")))
                     .isEmpty();
@@ -54,8 +55,51 @@ class JarTest {
     }
 
     @Test
+    void shouldHoldNothingUnderForeignNamesInTheClient() throws Exception {
+        try (JarFile jar = new JarFile(locationOf(EtcdClient.class))) {
+            assertThat(jar.stream().map(JarEntry::getName).filter(name -> !name.endsWith("/")))
+                    .allMatch(name -> name.matches(
+                            "dev/cairn/client/.*|META-INF/([A-Z]|maven/|services/dev.cairn.client.shaded).*"))
+                    .noneMatch(name -> name.contains("lmdbjava"));
+        }
+    }
+
+    /** embedded/check copies the program from the manual. */
+    @Test
+    void shouldRunTheFirstExampleWithTheClientAndSlf4jAlone() throws Exception {
+        String path = String.join(
+                File.pathSeparator, locationOf(EtcdClient.class), locationOf(Logger.class), locationOf(Probe.class));
+        try (var etcd = EmbeddedEtcd.start()) {
+            assertThat(java("-cp", path, "Hello", etcd.clientUri().getAuthority()))
+                    .contains("hello")
+                    .doesNotContain("Exception");
+            assertThat(etcd.client().get("/greeting")).isPresent();
+        }
+    }
+
+    @Test
+    void shouldFindTheLibrariesForTlsInTheClient(@TempDir Path directory) throws Exception {
+        Path certificate =
+                Path.of(JarTest.class.getResource("/ssl/cert/etcd0.pem").toURI());
+        Path key = certificate.resolveSibling("etcd0-key.pem");
+        try (var etcd = EmbeddedEtcd.builder().option("auto-tls", "true").start();
+                var client = EtcdClient.builder()
+                        .endpoints(List.of(etcd.clientUri()))
+                        .trustedCertificates(Files.writeString(
+                                directory.resolve("ca.pem"), etcd.member(0).selfSignedCertificate()))
+                        .certificate(certificate, key)
+                        .connect()) {
+            assertThat(client.put("/key", "")).isPositive();
+        }
+    }
+
+    @Test
     void shouldRunAsAModuleWithSlf4jAloneAndLetTheJvmEnd() throws Exception {
-        String modules = locationOf(EmbeddedEtcd.class) + File.pathSeparator + locationOf(Logger.class);
+        String modules = String.join(
+                File.pathSeparator,
+                locationOf(EmbeddedEtcd.class),
+                locationOf(EtcdClient.class),
+                locationOf(Logger.class));
 
         assertThat(java(
                         "-p",

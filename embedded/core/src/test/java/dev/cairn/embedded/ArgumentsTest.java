@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
 /** A node stops when the client's own code throws. So no argument may get that far. */
 @Tag("slow")
 @Timeout(120)
+@SuppressWarnings("NullAway") // Null is one of the arguments.
 class ArgumentsTest {
     private static final Duration SHORT = Duration.ofMillis(200);
     private static final Duration LONGEST = Duration.ofSeconds(Long.MAX_VALUE, 999_999_999);

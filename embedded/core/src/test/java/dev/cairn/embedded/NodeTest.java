@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.client.EtcdException;
+import dev.cairn.client.KeyRange;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
 import dev.cairn.config.EtcdUrl;
@@ -107,6 +108,7 @@ class NodeTest {
         assertThat(first.ready()).isNotDone();
         assertThat(first.isLeader()).isFalse();
         assertThat(first.leader()).isEmpty();
+        var watch = first.client().withTimeout(Duration.ofMillis(1)).async().watch(KeyRange.key("k"));
         assertFails(
                 EtcdException.Reason.UNAVAILABLE,
                 () -> first.client().withTimeout(Duration.ofMillis(50)).put("k", "v"));
@@ -114,6 +116,7 @@ class NodeTest {
 
         EtcdNode second = start(node("b").cluster(peers));
         assertThat(early.get().isHeld()).isTrue();
+        assertThat(watch.get().ended()).isNotDone();
         first.ready().get();
         second.ready().get();
         assertThat(second.members())
