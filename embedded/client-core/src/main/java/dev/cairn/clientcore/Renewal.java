@@ -43,7 +43,8 @@ final class Renewal extends Operation<OptionalLong> {
         run(
                 caller.catchUp(),
                 read -> {
-                    if (read.getHeader().getRaftTerm() <= term) {
+                    // A proxy may answer without a term.
+                    if (term == 0 || read.getHeader().getRaftTerm() <= term) {
                         succeed(OptionalLong.of(sentNanos));
                     } else {
                         begin();

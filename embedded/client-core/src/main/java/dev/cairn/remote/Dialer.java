@@ -21,6 +21,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.JdkSslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -106,9 +107,7 @@ final class Dialer {
     /** Returns a channel that connects with its first call. The member's certificate must have the URL's host. */
     ManagedChannel open(MemberUrl url, InetSocketAddress address, @Nullable SSLContext context) {
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(address)
-                // If gRPC cannot split an authority, it expects a certificate for all of it.
-                .overrideAuthority(
-                        url.host().contains("_") ? url.host() : url.authority().replaceFirst("%.*]", "]"))
+                .overrideAuthority(authorityOf(url))
                 .eventLoopGroup(group)
                 .channelType(NioSocketChannel.class, InetSocketAddress.class)
                 .directExecutor()
@@ -121,6 +120,12 @@ final class Dialer {
         channels.removeIf(ManagedChannel::isTerminated);
         channels.add(channel);
         return channel;
+    }
+
+    /** If gRPC cannot split an authority, as with {@code etcd_1:2379}, it expects a certificate for all of it. */
+    private static String authorityOf(MemberUrl url) {
+        String authority = url.authority().replaceFirst("%.*]", "]");
+        return URI.create("//" + authority).getHost() == null ? url.host() : authority;
     }
 
     private static SslContext forHttp2(SSLContext context) {
