@@ -41,6 +41,7 @@ class SimulationTest {
         seedsWith(load -> load.large() && load.quotaBytes() != ExtraLoad.NO_QUOTA, 2)
                 .forEach(seed -> outcomes.add(run(seed)));
         seedsWith(ExtraLoad::floods, 1).forEach(seed -> outcomes.add(run(seed)));
+        seedsWith(ExtraLoad::users, 3).forEach(seed -> outcomes.add(run(seed)));
         // A simulation without events finds no bugs.
         assertThat(outcomes).anyMatch(outcome -> outcome.unknown() > 0);
         // Neither does one in which many requests have no known outcome.

@@ -27,6 +27,7 @@ public final class DrawnLimits {
             Map.entry("appendsMax", 8L),
             Map.entry("logBytesMax", 500L),
             Map.entry("leaseBytesMax", 500L),
+            Map.entry("authBytesMax", 2000L),
             Map.entry("dictionarySampleBytes", 3000L),
             Map.entry("hashSegmentsMax", 2L),
             Map.entry("overlayBytesMax", 500L));
