@@ -20,6 +20,7 @@
     <module>core</module>
     <module>junit5</module>
     <module>micrometer</module>
+    <module>spring</module>
     <module>api-baseline</module>
   </modules>
 

@@ -1,0 +1,159 @@
+package dev.cairn.spring;
+
+import dev.cairn.client.EtcdClient;
+import dev.cairn.client.EtcdClientBuilder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.locks.Lock;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.integration.support.locks.LockRegistry;
+
+/**
+ * Declares one {@link EtcdClient}: of a remote cluster if {@code cairn.endpoints} is set, or of an embedded member if
+ * {@code cairn.node.*} is. It adds a health indicator and a lock registry if their libraries are present. A bean of the
+ * application replaces the starter's bean of the same type. No bean waits for a quorum. Stateless.
+ *
+ * <p>The order at shutdown follows from the dependencies. Spring stops all lifecycle beans first, and then closes each
+ * bean before those that were injected into it.
+ */
+@AutoConfiguration
+@EnableConfigurationProperties(CairnProperties.class)
+@Import(NodeConfiguration.class)
+public final class CairnAutoConfiguration {
+    static final String CLIENT = "cairnClient";
+    static final String NODE = "cairnNode";
+    private static final String LOCK_REGISTRY = "cairnLockRegistry";
+
+    CairnAutoConfiguration() {}
+
+    /** Spring reads the imported configuration first, so this bean exists only if there is no node. */
+    @Bean(CLIENT)
+    @Lazy(false)
+    @ConditionalOnMissingBean
+    EtcdClient remoteClient(CairnProperties properties, ObjectProvider<SslBundles> bundles) {
+        if (properties.node() != null) {
+            throw new IllegalStateException("cairn.node.* selects an embedded member, but its library is missing."
+                    + " Add the dependency dev.cairn:cairn-embedded.");
+        }
+        if (properties.endpoints().isEmpty()) {
+            throw new IllegalStateException("No etcd is configured. Set cairn.endpoints to use a remote cluster, or"
+                    + " cairn.node.data-directory to run a member in this application.");
+        }
+        EtcdClientBuilder builder = EtcdClient.builder()
+                .endpoints(properties.endpoints().toArray(String[]::new))
+                .keyPrefix(Objects.requireNonNullElse(properties.keyPrefix(), ""))
+                .followMembers(Boolean.TRUE.equals(properties.followMembers()));
+        CairnProperties.Tls tls = properties.tls();
+        if (tls.bundle() != null) {
+            builder.sslContext(contextOf(tls.bundle(), bundles.getIfAvailable()));
+        }
+        if (tls.trustedCertificates() != null) {
+            builder.trustedCertificates(Path.of(tls.trustedCertificates()));
+        }
+        if (tls.certificate() != null && tls.key() != null) {
+            builder.certificate(Path.of(tls.certificate()), Path.of(tls.key()));
+        }
+        if (properties.user() != null && properties.password() != null) {
+            builder.user(properties.user(), properties.password());
+        }
+        if (properties.timeout() != null) {
+            builder.timeout(properties.timeout());
+        }
+        if (properties.sessionTtl() != null) {
+            builder.sessionTtl(properties.sessionTtl());
+        }
+        return builder.connect();
+    }
+
+    /** The supplier looks the bundle up for each connection, so a reloaded bundle takes effect. */
+    private static Supplier<SSLContext> contextOf(String name, @Nullable SslBundles bundles) {
+        if (bundles == null || !bundles.getBundleNames().contains(name)) {
+            throw new IllegalStateException("cairn.tls.bundle names the SSL bundle " + name
+                    + ", which does not exist. Define it under spring.ssl.bundle.");
+        }
+        if (bundles.getBundle(name).getOptions().isSpecified()) {
+            throw new IllegalStateException("The etcd client cannot apply the ciphers and protocols of the SSL bundle "
+                    + name + ". Set cairn.tls.bundle to a bundle without options.");
+        }
+        // A bundle reads its files at the first use. An unreadable file must fail the start.
+        bundles.getBundle(name).createSslContext();
+        return () -> bundles.getBundle(name).createSslContext();
+    }
+
+    /** This is no error, because tests replace beans and keep the application's properties. */
+    @Bean
+    SmartInitializingSingleton cairnUnusedPropertiesWarning(
+            CairnProperties properties, ConfigurableListableBeanFactory beans) {
+        return () -> {
+            List<String> unused = new ArrayList<>();
+            if (!isDeclaredBy(beans, CLIENT, CairnAutoConfiguration.class)) {
+                unused.addAll(properties.remoteNames());
+                if (!isDeclaredBy(beans, CLIENT, NodeConfiguration.class)) {
+                    unused.addAll(properties.clientNames());
+                }
+            }
+            if (properties.node() != null && !isDeclaredBy(beans, NODE, NodeConfiguration.class)) {
+                unused.add("cairn.node.*");
+            }
+            if (!unused.isEmpty()) {
+                warn("The properties " + unused
+                        + " do not apply to the application's own EtcdClient or EtcdNode bean.");
+            }
+            if (properties.lockPrefix() != null && !isDeclaredBy(beans, LOCK_REGISTRY, LockConfiguration.class)) {
+                warn("cairn.lock-prefix has no effect, because spring-integration-core is missing or the application"
+                        + " has its own LockRegistry bean.");
+            }
+        };
+    }
+
+    private static boolean isDeclaredBy(ConfigurableListableBeanFactory beans, String bean, Class<?> configuration) {
+        return beans.containsBeanDefinition(bean)
+                && configuration.getName().equals(beans.getBeanDefinition(bean).getFactoryBeanName());
+    }
+
+    private static void warn(String message) {
+        LoggerFactory.getLogger(CairnAutoConfiguration.class).warn(message);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(ConditionalOnEnabledHealthIndicator.class)
+    @ConditionalOnEnabledHealthIndicator("etcd")
+    static final class HealthConfiguration {
+        @Bean
+        @Lazy(false)
+        @ConditionalOnMissingBean(name = "etcdHealthIndicator")
+        EtcdHealthIndicator etcdHealthIndicator(EtcdClient client, ObjectProvider<NodeFailures> failures) {
+            EtcdHealthIndicator indicator = new EtcdHealthIndicator(client);
+            failures.ifAvailable(node -> node.addListener(indicator::nodeFailed));
+            return indicator;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(LockRegistry.class)
+    static final class LockConfiguration {
+        @Bean(LOCK_REGISTRY)
+        @ConditionalOnMissingBean(LockRegistry.class)
+        LockRegistry<Lock> lockRegistry(EtcdClient client, CairnProperties properties) {
+            return new EtcdLockRegistry(client, Objects.requireNonNullElse(properties.lockPrefix(), "/locks/"));
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package dev.cairn.spring;
+
+import java.net.URI;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
+import org.springframework.util.StringUtils;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * The properties under {@code cairn}, which {@code docs/spring.md} describes. A property that is missing or empty is
+ * null. The constructors refuse properties that contradict each other. Immutable.
+ *
+ * <p>Files are strings, because Spring's conversion to a path looks for a relative name on the class path first.
+ */
+@ConfigurationProperties(prefix = "cairn", ignoreUnknownFields = false)
+record CairnProperties(
+        @DefaultValue List<String> endpoints,
+        @DefaultValue Tls tls,
+        @Nullable String keyPrefix,
+        @Nullable Boolean followMembers,
+        @Nullable Node node,
+        @Nullable String user,
+        @Nullable String password,
+        @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration timeout,
+        @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration sessionTtl,
+        @Nullable String lockPrefix) {
+
+    CairnProperties {
+        keyPrefix = emptyToNull(keyPrefix);
+        user = emptyToNull(user);
+        password = emptyToNull(password);
+        lockPrefix = emptyToNull(lockPrefix);
+        require(
+                node == null || endpoints.isEmpty(),
+                "Both cairn.endpoints and cairn.node.* are set. Keep cairn.endpoints to use a remote cluster, or"
+                        + " cairn.node.* to run a member in this application.");
+        List<String> remote = remoteNames(endpoints, tls, keyPrefix, followMembers);
+        require(
+                node == null || remote.isEmpty(),
+                "The properties " + remote + " apply only to a remote cluster, but cairn.node.* selects an embedded"
+                        + " member. Remove them, or set cairn.endpoints in place of cairn.node.*.");
+        require((user == null) == (password == null), "Set both cairn.user and cairn.password, or neither.");
+        requirePositive("cairn.timeout", timeout);
+        requirePositive("cairn.session-ttl", sessionTtl);
+    }
+
+    /** The TLS settings of a remote client. */
+    record Tls(
+            @Nullable String bundle,
+            @Nullable String trustedCertificates,
+            @Nullable String certificate,
+            @Nullable String key) {
+        Tls {
+            bundle = emptyToNull(bundle);
+            trustedCertificates = emptyToNull(trustedCertificates);
+            certificate = emptyToNull(certificate);
+            key = emptyToNull(key);
+            require(
+                    (certificate == null) == (key == null),
+                    "Set both cairn.tls.certificate and cairn.tls.key, or neither.");
+            require(
+                    bundle == null || (trustedCertificates == null && certificate == null),
+                    "Set either cairn.tls.bundle or the files under cairn.tls, not both.");
+        }
+    }
+
+    /** The settings of an embedded member. */
+    record Node(
+            @Nullable String name,
+            @Nullable String dataDirectory,
+            @Nullable String cluster,
+            @Nullable URI clientUri,
+            @Nullable Boolean autoRepair,
+            @Nullable DataSize memoryBudget,
+            @Nullable Map<String, String> options) {
+        Node {
+            name = emptyToNull(name);
+            dataDirectory = emptyToNull(dataDirectory);
+            cluster = emptyToNull(cluster);
+        }
+    }
+
+    /** Returns the names of the properties that are set and apply only to a remote cluster. */
+    List<String> remoteNames() {
+        return remoteNames(endpoints, tls, keyPrefix, followMembers);
+    }
+
+    private static List<String> remoteNames(
+            List<String> endpoints, Tls tls, @Nullable String keyPrefix, @Nullable Boolean followMembers) {
+        return Stream.of(
+                        nameIf(!endpoints.isEmpty(), "cairn.endpoints"),
+                        nameIf(!tls.equals(new Tls(null, null, null, null)), "cairn.tls.*"),
+                        nameIf(keyPrefix != null, "cairn.key-prefix"),
+                        nameIf(followMembers != null, "cairn.follow-members"))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Returns the names of the properties that are set and apply to the client in both modes. */
+    List<String> clientNames() {
+        return Stream.of(
+                        nameIf(user != null, "cairn.user"),
+                        nameIf(password != null, "cairn.password"),
+                        nameIf(timeout != null, "cairn.timeout"),
+                        nameIf(sessionTtl != null, "cairn.session-ttl"))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Leaves the password out. */
+    @Override
+    public String toString() {
+        return node == null ? "CairnProperties " + endpoints : "CairnProperties of the node " + node.name();
+    }
+
+    private static List<String> nameIf(boolean isSet, String name) {
+        return isSet ? List.of(name) : List.of();
+    }
+
+    private static @Nullable String emptyToNull(@Nullable String value) {
+        return StringUtils.hasLength(value) ? value : null;
+    }
+
+    private static void requirePositive(String name, @Nullable Duration value) {
+        require(value == null || value.compareTo(Duration.ZERO) > 0, name + " must be positive, but is " + value + ".");
+    }
+
+    private static void require(boolean condition, String advice) {
+        if (!condition) {
+            throw new IllegalArgumentException(advice);
+        }
+    }
+}

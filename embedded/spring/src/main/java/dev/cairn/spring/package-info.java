@@ -1,0 +1,11 @@
+/**
+ * The starter for Spring Boot. Its API is the properties under {@code cairn} and the beans that {@link
+ * dev.cairn.spring.CairnAutoConfiguration} declares. Read that class first, then {@code CairnProperties}.
+ *
+ * <p>All beans are thread-safe, and the package starts no thread. {@code cairn-embedded}, Spring Boot's health module
+ * and Spring Integration are optional, so only classes behind a condition may refer to them.
+ */
+@NullMarked
+package dev.cairn.spring;
+
+import org.jspecify.annotations.NullMarked;
