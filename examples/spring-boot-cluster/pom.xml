@@ -32,8 +32,24 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
+      <artifactId>cairn-spring-boot-starter</artifactId>
+      <version>${cairn.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-embedded</artifactId>
+      <version>${cairn.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
       <artifactId>cairn-micrometer</artifactId>
       <version>${cairn.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-junit5</artifactId>
+      <version>${cairn.version}</version>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -2,38 +2,29 @@ package example;
 
 import dev.cairn.embedded.EtcdNode;
 import dev.cairn.micrometer.EtcdMetrics;
-import java.net.URI;
-import java.nio.file.Path;
-import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Profile;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** One of three instances of a service that carry their own etcd. */
+/**
+ * One of three instances of a service that carry their own etcd. The starter creates the node and its client from
+ * {@code application.properties}.
+ */
 @SpringBootApplication
 @EnableScheduling
 public class Application {
-    /** Spring closes it with the context. It starts although the other instances do not run yet. */
+    /** The service is of no use without its store. Its supervisor starts it again. */
     @Bean
-    EtcdNode etcdNode(
-            @Value("${etcd.name}") String name,
-            @Value("${etcd.directory}") Path directory,
-            @Value("${etcd.cluster}") String cluster,
-            @Value("${etcd.client-uri}") URI clientUri) {
-        EtcdNode node = EtcdNode.builder()
-                .name(name)
-                .dataDirectory(directory)
-                .cluster(cluster)
-                .clientUri(clientUri)
-                .autoRepair(true)
-                .start();
-        // The service is of no use without its store. Its supervisor starts it again.
-        node.addFailureListener(failure -> System.exit(1));
-        return node;
+    @Profile("!remote")
+    ApplicationRunner exitWhenTheNodeFails(EtcdNode node) {
+        return arguments -> node.addFailureListener(failure -> System.exit(1));
     }
 
     @Bean
+    @Profile("!remote")
     EtcdMetrics etcdMetrics(EtcdNode node) {
         return new EtcdMetrics(node);
     }

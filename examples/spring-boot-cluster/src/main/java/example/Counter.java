@@ -5,7 +5,6 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Op;
 import dev.cairn.client.Txn;
-import dev.cairn.embedded.EtcdNode;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,8 +18,8 @@ class Counter {
 
     private final EtcdClient client;
 
-    Counter(EtcdNode node) {
-        client = node.client().withSessionTtl(Duration.ofSeconds(3)).withTimeout(Duration.ofSeconds(2));
+    Counter(EtcdClient client) {
+        this.client = client.withTimeout(Duration.ofSeconds(2));
     }
 
     @Scheduled(fixedDelay = 100)
