@@ -66,11 +66,17 @@ class ReleaseTest(ContainerTest):
         self.assertNotIn("junit-jupiter", listed)
 
     def test_has_sources_and_javadoc_of_each_library(self):
-        names = {"client": "EtcdClient", "embedded": "EtcdNode", "junit5": "EtcdTest", "micrometer": "EtcdMetrics"}
+        names = {
+            "client": "client/EtcdClient",
+            "embedded": "embedded/EtcdNode",
+            "junit5": "junit5/EtcdTest",
+            "micrometer": "micrometer/EtcdMetrics",
+            "spring-boot-starter": "spring/CairnAutoConfiguration",
+        }
         for module, name in names.items():
             for suffix, extension in (".jar", "class"), ("-sources.jar", "java"), ("-javadoc.jar", "html"):
                 with ZipFile(artifact(f"cairn-{module}", suffix)) as jar:
-                    self.assertIn(f"dev/cairn/{module}/{name}.{extension}", jar.namelist())
+                    self.assertIn(f"dev/cairn/{name}.{extension}", jar.namelist())
 
     def test_has_all_artifacts_that_the_libraries_need(self):
         needed = {
