@@ -74,4 +74,16 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- With cairn.logging, the server's classes in a build of all modules would take the log over. -->
+          <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk} ${test.jvm.opens}</argLine>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>
