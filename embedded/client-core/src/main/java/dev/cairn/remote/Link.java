@@ -31,7 +31,10 @@ final class Link implements Endpoint {
     private final Set<RemoteCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
     private final AtomicReference<@Nullable Runnable> awaitsQuorum = new AtomicReference<>();
 
-    /** Whether a serializable read has just found the member behind what the client has seen. */
+    /** Whether the latest probe has confirmed the quorum while nobody asked. */
+private final AtomicBoolean unclaimed = new AtomicBoolean();
+
+/** Whether a serializable read has just found the member behind what the client has seen. */
     private final AtomicBoolean lagging = new AtomicBoolean();
 
     private volatile @Nullable String retired;
@@ -113,11 +116,16 @@ final class Link implements Endpoint {
     @Override
     public void checkQuorum(Runnable onConfirmed) {
         awaitsQuorum.set(onConfirmed);
+        // A new listener need not wait for the next probe.
+        if (unclaimed.getAndSet(false) && doubt.isEmpty()) {
+            confirmQuorum();
+        }
     }
 
     void confirmQuorum() {
         Runnable waiting = awaitsQuorum.getAndSet(null);
-        if (waiting != null) {
+        unclaimed.set(waiting == null);
+if (waiting != null) {
             waiting.run();
         }
     }
