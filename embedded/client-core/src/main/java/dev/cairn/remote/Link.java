@@ -32,9 +32,9 @@ final class Link implements Endpoint {
     private final AtomicReference<@Nullable Runnable> awaitsQuorum = new AtomicReference<>();
 
     /** Whether the latest probe has confirmed the quorum while nobody asked. */
-private final AtomicBoolean unclaimed = new AtomicBoolean();
+    private final AtomicBoolean unclaimed = new AtomicBoolean();
 
-/** Whether a serializable read has just found the member behind what the client has seen. */
+    /** Whether a serializable read has just found the member behind what the client has seen. */
     private final AtomicBoolean lagging = new AtomicBoolean();
 
     private volatile @Nullable String retired;
@@ -125,7 +125,7 @@ private final AtomicBoolean unclaimed = new AtomicBoolean();
     void confirmQuorum() {
         Runnable waiting = awaitsQuorum.getAndSet(null);
         unclaimed.set(waiting == null);
-if (waiting != null) {
+        if (waiting != null) {
             waiting.run();
         }
     }
