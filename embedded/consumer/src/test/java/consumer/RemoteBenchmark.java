@@ -18,8 +18,9 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Measures the remote client beside jetcd, against the server whose URL is the argument. The two take turns, and the first
- * half of the pairs warms up. Each caller waits for its response before it sends the next request. Run by embedded/benchmark.
+ * Measures the remote client beside jetcd, against the server whose URL is the argument. The two take turns, and the
+ * first half of the pairs warms up. Each caller waits for its response before it sends the next request. Run by
+ * embedded/benchmark.
  */
 public final class RemoteBenchmark {
     private static final int PAIRS = 5;

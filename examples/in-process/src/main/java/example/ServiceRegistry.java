@@ -14,7 +14,9 @@ public final class ServiceRegistry {
         return Query.prefix("/services/" + service + "/");
     }
 
-    /** The instance is registered until the key is closed, or for ten seconds after a crash. It returns after an outage. */
+    /**
+     * The instance is registered until the key is closed, or for ten seconds after a crash. It returns after an outage.
+     */
     public static KeptKey register(EtcdClient client, String service, String address) {
         return client.keep("/services/" + service + "/" + address, address);
     }

@@ -104,8 +104,8 @@ public final class JwtTokens {
     }
 
     /**
-     * The algorithm, and two bytes of a digest of the key. They tell keys apart, but are too few to confirm a guess of a
-     * secret.
+     * The algorithm, and two bytes of a digest of the key. They tell keys apart, but are too few to confirm a guess of
+     * a secret.
      */
     public String fingerprint() {
         try {

@@ -83,8 +83,8 @@ public interface EtcdClient extends AutoCloseable {
     void compact(long revision);
 
     /**
-     * Reports all changes after this call. Each item has the events of one revision. A node in this JVM that has not met a
-     * quorum yet waits for it without a time limit.
+     * Reports all changes after this call. Each item has the events of one revision. A node in this JVM that has not
+     * met a quorum yet waits for it without a time limit.
      */
     Watch<List<Event>> watch(KeyRange keys, WatchOption... options);
 
@@ -93,15 +93,15 @@ public interface EtcdClient extends AutoCloseable {
 
     /**
      * Reports the result of the query now, and again after its keys have changed. Changes that come faster than they
-     * are taken are reported together, and a compaction does no harm. The keys are followed in memory, as by {@link #cache}.
-     * An item has all of them, unless the query has another limit than the default; if they exceed a quarter of the
-     * memory budget, the watch ends as {@code TOO_LARGE}. Does not block.
+     * are taken are reported together, and a compaction does no harm. The keys are followed in memory, as by
+     * {@link #cache}. An item has all of them, unless the query has another limit than the default; if they exceed a
+     * quarter of the memory budget, the watch ends as {@code TOO_LARGE}. Does not block.
      */
     Watch<Page> observe(Query query);
 
     /**
-     * Reads the keys that begin with this text, and keeps a copy of them up to date. They may take a quarter of the memory
-     * budget. Like {@link #watch}, this waits for a node's first quorum.
+     * Reads the keys that begin with this text, and keeps a copy of them up to date. They may take a quarter of the
+     * memory budget. Like {@link #watch}, this waits for a node's first quorum.
      */
     default KeyCache cache(String prefix) {
         throw new UnsupportedOperationException("cache");
@@ -121,8 +121,9 @@ public interface EtcdClient extends AutoCloseable {
 
     /**
      * Waits for the lock without a time limit, also through outages. Callers get it in the order of their arrival,
-     * together with those of {@code etcdctl lock}; beyond 128 waiters of one node, other nodes may overtake. It is not reentrant. As in etcd, all keys under {@code name/} belong
-     * to the lock, so one name must not be a folder of another.
+     * together with those of {@code etcdctl lock}; beyond 128 waiters of one node, other nodes may overtake. It is not
+     * reentrant. As in etcd, all keys under {@code name/} belong to the lock, so one name must not be a folder of
+     * another.
      */
     Lock lock(String name) throws InterruptedException;
 
@@ -169,9 +170,9 @@ public interface EtcdClient extends AutoCloseable {
 
     /**
      * Tells the listener whether the member is in contact with a quorum: as soon as that is known, and at each change.
-     * Contact is lost after two election timeouts without a confirmation (three seconds for a remote client), and when the member ends. Without it, watches
-     * are silent, and what they and serializable reads have reported may be outdated. A slow listener skips to the
-     * latest state, but misses no loss. Does not block.
+     * Contact is lost after two election timeouts without a confirmation (three seconds for a remote client), and when
+     * the member ends. Without it, watches are silent, and what they and serializable reads have reported may be
+     * outdated. A slow listener skips to the latest state, but misses no loss. Does not block.
      */
     default void addQuorumListener(Consumer<Boolean> listener) {
         throw new UnsupportedOperationException("addQuorumListener");
@@ -198,9 +199,9 @@ public interface EtcdClient extends AutoCloseable {
     EtcdClient withSessionTtl(Duration ttl);
 
     /**
-     * Closes the connection to a remote cluster, which this client shares with those from {@link #as} and the {@code with}
-     * methods. Watches end, and locks and leases are given up; without a quorum that is tried for three seconds. A client
-     * of a member in this JVM ends with that member, and this method does nothing. Idempotent.
+     * Closes the connection to a remote cluster, which this client shares with those from {@link #as} and the
+     * {@code with} methods. Watches end, and locks and leases are given up; without a quorum that is tried for three
+     * seconds. A client of a member in this JVM ends with that member, and this method does nothing. Idempotent.
      */
     @Override
     default void close() {}

@@ -48,9 +48,9 @@ public final class EtcdClientBuilder {
     EtcdClientBuilder() {}
 
     /**
-     * Sets the members to use: {@code http://HOST:PORT}, {@code https://HOST:PORT} or {@code HOST:PORT}, also separated by
-     * commas. The last form uses TLS if any TLS setting is given. The default port is 2379. Give all members, or a name
-     * that resolves to all of them.
+     * Sets the members to use: {@code http://HOST:PORT}, {@code https://HOST:PORT} or {@code HOST:PORT}, also separated
+     * by commas. The last form uses TLS if any TLS setting is given. The default port is 2379. Give all members, or a
+     * name that resolves to all of them.
      */
     public EtcdClientBuilder endpoints(String... members) {
         endpoints = Stream.of(members)
@@ -66,8 +66,8 @@ public final class EtcdClientBuilder {
     }
 
     /**
-     * Sets the PEM file with the authorities of the members' certificates. The default is those that the JVM trusts. The
-     * file is read again for each new connection.
+     * Sets the PEM file with the authorities of the members' certificates. The default is those that the JVM trusts.
+     * The file is read again for each new connection.
      */
     public EtcdClientBuilder trustedCertificates(Path file) {
         authorities = Objects.requireNonNull(file, "file");
@@ -75,8 +75,8 @@ public final class EtcdClientBuilder {
     }
 
     /**
-     * Sets the PEM files with the client's certificate, followed by any intermediate ones, and with its unencrypted key.
-     * They are read again for each new connection.
+     * Sets the PEM files with the client's certificate, followed by any intermediate ones, and with its unencrypted
+     * key. They are read again for each new connection.
      */
     public EtcdClientBuilder certificate(Path certificateFile, Path keyFile) {
         identity = new PemFiles.Identity(
@@ -123,8 +123,8 @@ public final class EtcdClientBuilder {
     }
 
     /**
-     * Also uses the client URLs that the voting members advertise, as members come and go. This is off by default, because
-     * such a URL may lead somewhere else from where the client runs.
+     * Also uses the client URLs that the voting members advertise, as members come and go. This is off by default,
+     * because such a URL may lead somewhere else from where the client runs.
      */
     public EtcdClientBuilder followMembers(boolean follows) {
         followsMembers = follows;
@@ -138,8 +138,9 @@ public final class EtcdClientBuilder {
 
     /**
      * Applies those of etcdctl's variables that are set: {@code ETCDCTL_ENDPOINTS}, {@code ETCDCTL_CACERT}, {@code
-     * ETCDCTL_CERT}, {@code ETCDCTL_KEY}, {@code ETCDCTL_USER}, {@code ETCDCTL_PASSWORD}, {@code ETCDCTL_COMMAND_TIMEOUT}
-     * and {@code ETCDCTL_INSECURE_TRANSPORT}. If no endpoint is set at all, it is 127.0.0.1:2379.
+     * ETCDCTL_CERT}, {@code ETCDCTL_KEY}, {@code ETCDCTL_USER}, {@code ETCDCTL_PASSWORD},
+     * {@code ETCDCTL_COMMAND_TIMEOUT} and {@code ETCDCTL_INSECURE_TRANSPORT}. If no endpoint is set at all, it is
+     * 127.0.0.1:2379.
      *
      * @throws IllegalArgumentException if a value is invalid, or a variable asks for what this client cannot do
      */

@@ -5,9 +5,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A copy in memory of the keys under a prefix, which a watch keeps up to date. It goes on through outages and compactions.
- * While the client has no {@linkplain EtcdClient#addQuorumListener contact with a quorum}, it may be outdated.
- * Thread-safe.
+ * A copy in memory of the keys under a prefix, which a watch keeps up to date. It goes on through outages and
+ * compactions. While the client has no {@linkplain EtcdClient#addQuorumListener contact with a quorum}, it may be
+ * outdated. Thread-safe.
  */
 public interface KeyCache extends AutoCloseable {
     /**
@@ -30,7 +30,9 @@ public interface KeyCache extends AutoCloseable {
      */
     View view();
 
-    /** Completes when the cache is closed. Fails if the user may no longer read the keys, or they have grown too large. */
+    /**
+     * Completes when the cache is closed. Fails if the user may no longer read the keys, or they have grown too large.
+     */
     CompletableFuture<Void> ended();
 
     /** Ends the cache's watch. Idempotent. */

@@ -10,8 +10,8 @@ import java.util.Arrays;
 
 /**
  * Converts between etcd's keys, which are bytes, and the strings that stand for them in this API. A key in UTF-8 is its
- * text. Each other byte {@code b} appears as the unpaired surrogate {@code U+DC00 + b}, which no text contains. So every
- * key has exactly one string, and a key that was read can be passed to any method.
+ * text. Each other byte {@code b} appears as the unpaired surrogate {@code U+DC00 + b}, which no text contains. So
+ * every key has exactly one string, and a key that was read can be passed to any method.
  *
  * <pre>{@code
  * client.put("/ids/" + Keys.of(idBytes), value);

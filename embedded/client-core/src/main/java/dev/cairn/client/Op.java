@@ -56,8 +56,8 @@ public sealed interface Op {
         /**
          * The same write for a key that is deleted after this time, whatever becomes of its writer. The key gets a
          * lease that nobody renews, in place of any other. The time is rounded up to whole seconds and to the cluster's
-         * least TTL, two seconds by default. A change of leader can extend it. Keys that are written at a high rate share
-         * leases, and may last a tenth or two seconds longer.
+         * least TTL, two seconds by default. A change of leader can extend it. Keys that are written at a high rate
+         * share leases, and may last a tenth or two seconds longer.
          */
         public Put expireAfter(Duration time) {
             if (time.isNegative() || time.isZero()) {

@@ -66,9 +66,12 @@ final class Commit extends Operation<TxnResult> {
         run(call, this::committed, this::failed);
     }
 
-    /** Somebody may have revoked a shared lease. The transaction was then refused as a whole, so it can be repeated. */
+    /**
+     * Somebody may have revoked a shared lease, or the user may have lost the permission for another of its keys. The
+     * transaction was then refused as a whole, so it can be repeated.
+     */
     private void failed(EtcdException failure) {
-        if (failure.reason() == Reason.LEASE_LOST
+        if ((failure.reason() == Reason.LEASE_LOST || failure.reason() == Reason.DENIED)
                 && !repeated
                 && leases.values().removeIf(Grant::shared)) {
             repeated = true;

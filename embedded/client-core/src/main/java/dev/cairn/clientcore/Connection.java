@@ -209,7 +209,9 @@ public final class Connection {
         return starting;
     }
 
-    /** Call after the cluster's clock has jumped: a lease that keys share may then have less time left than it seems. */
+    /**
+     * Call after the cluster's clock has jumped: a lease that keys share may then have less time left than it seems.
+     */
     public void clockHasJumped() {
         thread.execute(expiryLeases::forget);
     }
@@ -220,7 +222,9 @@ public final class Connection {
     }
 
     String closedText() {
-        String text = endpoints.isRemote() ? "the client is closed" : "the member is closed";
+        String text = endpoints.isRemote()
+                ? "the client is closed, or one that shares its connection"
+                : "the member is closed";
         return failure == null ? text : text + ": " + failure;
     }
 

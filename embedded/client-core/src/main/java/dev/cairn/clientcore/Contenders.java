@@ -8,8 +8,8 @@ import java.util.Set;
 
 /**
  * Limits how many contenders of one connection queue in the store for one name. Each of those has a lease and a watch,
- * and reads the whole queue. The others wait here, in order, and cost the member nothing. Their number is bounded by the
- * open calls. Confined to the client thread.
+ * and reads the whole queue. The others wait here, in order, and cost the member nothing. Their number is bounded by
+ * the open calls. Confined to the client thread.
  */
 final class Contenders {
     private static final int ADMITTED_MAX = 128;

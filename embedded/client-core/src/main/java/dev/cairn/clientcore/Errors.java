@@ -6,8 +6,11 @@ import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.Status;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What the status of a call means for a client. Stateless. */
 final class Errors {
@@ -31,6 +34,11 @@ final class Errors {
 
     /** A member says this of a request that it has not read. */
     private static final String BEYOND_RECEIVE_LIMIT = "grpc: received message larger than max";
+
+    /** etcd's gRPC proxy passes an error on with its text, but without its code. */
+    private static final Map<String, Status.Code> CODES = Stream.of(EtcdError.values())
+            .collect(Collectors.toUnmodifiableMap(
+                    EtcdError::message, error -> error.status().getCode(), (first, second) -> first));
 
     private Errors() {}
 
@@ -74,7 +82,7 @@ final class Errors {
                 || text.startsWith(BEYOND_RECEIVE_LIMIT)) {
             return Reason.TOO_LARGE;
         }
-        return switch (status.getCode()) {
+        return switch (CODES.getOrDefault(text, status.getCode())) {
             case PERMISSION_DENIED -> Reason.DENIED;
             case RESOURCE_EXHAUSTED -> isAboutResponse(status) ? Reason.TOO_LARGE : Reason.NO_SPACE;
             case INVALID_ARGUMENT, FAILED_PRECONDITION, NOT_FOUND, OUT_OF_RANGE, UNIMPLEMENTED, DATA_LOSS ->

@@ -152,8 +152,9 @@ final class EventStream extends StreamSource<WatchRequest, WatchResponse, List<E
     }
 
     /**
-     * The member's store is older than what this watch has seen. Either the member lags, or the cluster was restored from
-     * a backup and will use those revisions again, for changes that the watch would skip. A linearizable read tells which.
+     * The member's store is older than what this watch has seen. Either the member lags, or the cluster was restored
+     * from a backup and will use those revisions again, for changes that the watch would skip. A linearizable read
+     * tells which.
      */
     private void checkHistory() {
         exchange.close();

@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leases for keys that expire. Each write gets a lease with its exact TTL, until many with a similar TTL come at
- * once. Those then share leases, as in Kubernetes; otherwise rewriting one key would fill the cluster with empty leases.
+ * once. Those then share leases, as in Kubernetes; otherwise rewriting one key would fill the cluster with empty
+ * leases.
  *
- * <p>A shared lease is handed out for one <em>window</em>, which is at most a twentieth of the TTL and at least a second.
- * Its own TTL is rounded up to a multiple of the window, plus one window. So no key expires early, and none more than two
- * windows late. Confined to the client thread.
+ * <p>A shared lease is handed out for one <em>window</em>, which is at most a twentieth of the TTL and at least a
+ * second. Its own TTL is rounded up to a multiple of the window, plus one window. So no key expires early, and none
+ * more than two windows late. Confined to the client thread.
  */
 final class ExpiryLeases {
     /** This many writes in a window get leases of their own. */

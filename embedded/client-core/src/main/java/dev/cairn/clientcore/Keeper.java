@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one key in the store: it writes the key with a renewed lease, and begins again when the lease is lost or the key
- * is deleted. A key that somebody else overwrites is left alone until it is deleted, so that two keepers do not fight.
- * The methods of {@link KeptKey} are for any thread; the state is confined to the client thread.
+ * Keeps one key in the store: it writes the key with a renewed lease, and begins again when the lease is lost or the
+ * key is deleted. A key that somebody else overwrites is left alone until it is deleted, so that two keepers do not
+ * fight. The methods of {@link KeptKey} are for any thread; the state is confined to the client thread.
  */
 final class Keeper extends BackgroundActivity implements KeptKey {
     /** Keeps a full store, or a program that deletes the key, from causing a busy loop. */

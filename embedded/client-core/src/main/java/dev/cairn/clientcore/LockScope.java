@@ -103,7 +103,7 @@ final class LockScope {
         var unusedLoss = lock.lost().thenRun(() -> result.completeExceptionally(loss(lock)));
         // The stage also reports what the function throws. It may complete on a thread that must not block.
         var unusedEnd = CompletableFuture.completedFuture(lock)
-                .thenCompose(work)
+                .<T>thenCompose(held -> Objects.requireNonNull(work.apply(held), "the work must return a stage"))
                 .whenComplete((value, failure) -> {
                     boolean held = lock.isHeld();
                     connection.callbacks.runNow(() -> {

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * Follows the keys of a range in memory: it lists them, applies the events after that revision, and lists again when those
- * are compacted. Its views share their structure, so a change costs time logarithmic in the number of keys. Confined to
- * the client thread.
+ * Follows the keys of a range in memory: it lists them, applies the events after that revision, and lists again when
+ * those are compacted. Its views share their structure, so a change costs time logarithmic in the number of keys.
+ * Confined to the client thread.
  */
 final class Mirror {
     /** What a key takes on the heap besides its name and its value, roughly. */

@@ -66,7 +66,7 @@ final class Advice {
         if (is(text, EtcdError.NO_LEADER)) {
             return text + "; the member has no quorum: check that a majority of the members run and reach each other";
         }
-        if (is(text, EtcdError.AUTH_FAILED)) {
+        if (is(text, EtcdError.AUTH_FAILED) || is(text, EtcdError.NO_PASSWORD_USER)) {
             return text + "; the login has failed: check the name and the password given to user()";
         }
         if (is(text, EtcdError.USER_EMPTY)) {
@@ -74,6 +74,12 @@ final class Advice {
         }
         if (is(text, EtcdError.PERMISSION_DENIED)) {
             return text + "; log in as a user whose roles cover these keys, including any key prefix";
+        }
+        if (is(text, EtcdError.NO_SPACE)) {
+            return text + "; delete keys, compact and defragment, and then run \"etcdctl alarm disarm\"";
+        }
+        if (is(text, EtcdError.REQUEST_TOO_LARGE) || text.contains("larger than max")) {
+            return text + "; write less at a time, or raise the members' --max-request-bytes";
         }
         if (is(text, EtcdError.NOT_SUPPORTED_FOR_LEARNER)) {
             return text + "; use the endpoints of voting members";

@@ -17,8 +17,10 @@ import java.security.SignatureException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
@@ -32,7 +34,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates the TLS context of each new connection from the present content of PEM files. While the files cannot be used,
- * for instance because only one of a pair has been replaced yet, the last good context stays in use. Thread-safe; blocks.
+ * for instance because only one of a pair has been replaced yet, the last good context stays in use. Thread-safe;
+ * blocks.
  */
 public final class PemFiles implements Supplier<SSLContext> {
     private static final Logger LOG = LoggerFactory.getLogger(PemFiles.class);
@@ -45,6 +48,7 @@ public final class PemFiles implements Supplier<SSLContext> {
     private final @Nullable Path authorities;
     private final @Nullable Identity identity;
     private volatile SSLContext latest;
+    private volatile @Nullable X509Certificate certificate;
     private volatile String reported = "";
 
     /**
@@ -71,6 +75,22 @@ public final class PemFiles implements Supplier<SSLContext> {
         return latest;
     }
 
+    /** Says so if the client's certificate is not valid today. A member may then end a connection without a reason. */
+    Optional<String> invalidDates() {
+        X509Certificate own = certificate;
+        if (own == null || identity == null) {
+            return Optional.empty();
+        }
+        try {
+            own.checkValidity();
+            return Optional.empty();
+        } catch (CertificateException e) {
+            return Optional.of("The certificate in " + identity.certificate() + " is valid only from "
+                    + own.getNotBefore().toInstant() + " to "
+                    + own.getNotAfter().toInstant() + "; renew it");
+        }
+    }
+
     private SSLContext load() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
@@ -94,12 +114,13 @@ public final class PemFiles implements Supplier<SSLContext> {
         return factory.getTrustManagers();
     }
 
-    private static KeyManager[] keyManagers(Identity files) throws GeneralSecurityException, IOException {
+    private KeyManager[] keyManagers(Identity files) throws GeneralSecurityException, IOException {
         List<Certificate> chain = certificatesIn(files.certificate());
         PrivateKey key = keyIn(files.key());
         if (!belongsTo(key, chain.get(0))) {
             throw bad(files.key(), "the key does not belong to the first certificate of " + files.certificate());
         }
+        certificate = (X509Certificate) chain.get(0);
         KeyStore store = emptyStore();
         store.setKeyEntry("client", key, NO_PASSWORD, chain.toArray(Certificate[]::new));
         KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());

@@ -26,9 +26,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether the member behind a link can serve. It first asks for the cluster's ID, and then makes a linearizable
- * read once a second. Such a read fails or is late if the connection, the process or its disk is frozen, or if the member
- * has no quorum. Confined to {@code etcd-io}.
+ * Finds out whether the member behind a link can serve. It first asks for the cluster's ID, and then makes a
+ * linearizable read once a second. Such a read fails or is late if the connection, the process or its disk is frozen,
+ * or if the member has no quorum. Confined to {@code etcd-io}.
  */
 final class Probe {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

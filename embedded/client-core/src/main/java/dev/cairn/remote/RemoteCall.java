@@ -47,7 +47,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
 
     // Guarded by this, as all uses of the call are.
     private boolean started;
-    private boolean cancelled;
+    private boolean ended;
 
     /** @param repeatable whether the request does no harm if it runs twice */
     RemoteCall(Channel channel, MethodDescriptor<Q, R> method, boolean repeatable) {
@@ -93,7 +93,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
         started = true;
         call.request(1);
         call.sendMessage(request);
-        if (single || method.getType().clientSendsOneMessage()) {
+        if (method.getType().clientSendsOneMessage()) {
             call.halfClose();
         }
     }
@@ -105,30 +105,38 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
 
     @Override
     public synchronized void offer(Q request) {
-        if (!cancelled && call.isReady()) {
+        if (!ended && call.isReady()) {
             call.sendMessage(request);
         }
     }
 
     @Override
     public synchronized void next() {
-        if (!cancelled && demanded.compareAndSet(false, true)) {
+        if (!ended && demanded.compareAndSet(false, true)) {
             call.request(1);
         }
     }
 
-    /** A call that has its only response ends by itself. Members count each cancellation as a failure. */
+    /**
+     * Members count each cancellation as a failure, so a call that has its only response is ended in order. A renewal's
+     * stream must stay open until then, because etcd's gRPC proxy drops the renewals of a stream that is closed.
+     */
     @Override
     public synchronized void cancel() {
-        if (started && !cancelled && !(single && answered)) {
-            cancelled = true;
+        if (!started || ended) {
+            return;
+        }
+        ended = true;
+        if (!single || !answered) {
             call.cancel("the client has given the call up", null);
+        } else if (!method.getType().clientSendsOneMessage()) {
+            call.halfClose();
         }
     }
 
     /**
-     * Ends the call so that it is repeated at another member. A write is left to finish, because it must not be repeated,
-     * and so is a read whose response is arriving.
+     * Ends the call so that it is repeated at another member. A write is left to finish, because it must not be
+     * repeated, and so is a read whose response is arriving.
      */
     void redirect(String why) {
         if (repeatable && !(single && answering)) {

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a client connected to a member that serves. The client stays with its member for as long as that passes the
- * {@linkplain Probe probes}. When one fails, a {@link Search} begins, and the client moves as soon as another member does
- * better. If its own member recovers first, nothing has happened.
+ * {@linkplain Probe probes}. When one fails, a {@link Search} begins, and the client moves as soon as another member
+ * does better. If its own member recovers first, nothing has happened.
  *
  * <table>
  *   <caption>When the client moves to a candidate</caption>
@@ -256,13 +256,19 @@ public final class RemoteCluster implements Endpoints {
             if (probe.problem().isEmpty()) {
                 problems.remove(probe.link.url);
             } else {
-                onProblem(probe.link.url, probe.problem());
+                onProblem(probe.link.url, probe.problem() + hintFor(probe));
             }
             if (probe == member) {
                 reviewMember(probe);
             } else if (search != null) {
                 reviewCandidate(probe, search);
             }
+        }
+
+        private String hintFor(Probe probe) {
+            return probe.health() == Health.LOST && probe.link.url.secure() && settings.tls() instanceof PemFiles files
+                    ? files.invalidDates().map(text -> ". " + text).orElse("")
+                    : "";
         }
 
         @Override

@@ -13,10 +13,10 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects to the members while the client has none that serves. The endpoints begin one after the other, so a first one
- * that works is the only one that is dialled. Each then retries on its own, so one that hangs delays no other. A member
- * that answers stays connected until the search ends, so an outage causes no storm of handshakes. Confined to {@code
- * etcd-io}.
+ * Connects to the members while the client has none that serves. The endpoints begin one after the other, so a first
+ * one that works is the only one that is dialled. Each then retries on its own, so one that hangs delays no other. A
+ * member that answers stays connected until the search ends, so an outage causes no storm of handshakes. Confined to
+ * {@code etcd-io}.
  */
 final class Search {
     /** The head start of an endpoint, unless it fails sooner. */

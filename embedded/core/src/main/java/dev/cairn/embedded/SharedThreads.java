@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps two threads that would outlive all members, and a cache of the JDK, from holding on to the application's class loader. Nothing is done
- * on the class path, which is never unloaded. Thread-safe.
+ * Keeps two threads that would outlive all members, and a cache of the JDK, from holding on to the application's class
+ * loader. Nothing is done on the class path, which is never unloaded. Thread-safe.
  */
 final class SharedThreads {
     private static final Logger LOG = LoggerFactory.getLogger(SharedThreads.class);
@@ -42,8 +42,8 @@ final class SharedThreads {
     }
 
     /**
-     * JDK 17 keeps the class of the last record whose {@code equals}, {@code hashCode} or {@code toString} it has linked,
-     * and so its class loader. Linking those methods for a class of the JDK replaces that reference.
+     * JDK 17 keeps the class of the last record whose {@code equals}, {@code hashCode} or {@code toString} it has
+     * linked, and so its class loader. Linking those methods for a class of the JDK replaces that reference.
      */
     static void forgetRecords() {
         if (Runtime.version().feature() != 17 || OWN == ClassLoader.getSystemClassLoader()) {

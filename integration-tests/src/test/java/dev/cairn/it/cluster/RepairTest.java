@@ -30,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Goal: with {@code --auto-repair} a damaged or emptied member votes again without an operator, and is left alone where
- * that would be wrong. Method: real processes, whose files the test damages. {@link RepairFaultsTest} has the slow cases.
+ * that would be wrong. Method: real processes, whose files the test damages. {@link RepairFaultsTest} has the slow
+ * cases.
  */
 @Tag("cluster")
 @Timeout(300)

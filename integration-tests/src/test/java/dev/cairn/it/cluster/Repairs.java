@@ -25,7 +25,9 @@ final class Repairs {
 
     private Repairs() {}
 
-    /** Changes a byte of each {@link #VALUE} in the files of a folder of {@code member}. Returns whether there was one. */
+    /**
+     * Changes a byte of each {@link #VALUE} in the files of a folder of {@code member}. Returns whether there was one.
+     */
     static boolean damage(ServerProcess member, String folder) throws IOException {
         boolean found = false;
         try (Stream<Path> files =

@@ -126,7 +126,9 @@ class ClientFaultsTest {
                 .untilAsserted(() -> assertThat(cache.view().keyValues()).containsOnlyKeys("/events/after"));
     }
 
-    /** Two servers with the same name and peer URL have the same cluster ID, as a cluster and its restored backup do. */
+    /**
+     * Two servers with the same name and peer URL have the same cluster ID, as a cluster and its restored backup do.
+     */
     @Test
     @MostlyWaits
     void shouldNoticeARestoredClusterAndRefuseAnotherOne() throws Exception {

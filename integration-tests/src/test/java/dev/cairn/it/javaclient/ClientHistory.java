@@ -31,8 +31,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Writes, watches and locks while the network fails, and then compares what the client has reported with the store's own
- * history. etcdctl competes for the lock.
+ * Writes, watches and locks while the network fails, and then compares what the client has reported with the store's
+ * own history. etcdctl competes for the lock.
  */
 final class ClientHistory {
     private static final Duration LIMIT = ClientSuite.LIMIT;

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -109,7 +110,9 @@ class ClientSettingsTest {
                 client.put("/key", "secured");
             }
 
-            Authority.write(new Authority("another").client("anna"), certificate, key);
+            Authority.write(authority.expired(Authority.Use.CLIENT, "anna"), certificate, key);
+            assertExplains(
+                    to(url).trustedCertificates(ca).certificate(certificate, key), certificate + " is valid only");
             Map<String, String> variables = Map.of(
                     "ETCDCTL_ENDPOINTS", "127.0.0.1:" + port,
                     "ETCDCTL_CACERT", ca.toString(),
@@ -169,11 +172,24 @@ class ClientSettingsTest {
                 assertThat(watch.take().get(0).key()).isEqualTo("item");
                 assertThat(client.get(Query.prefix("")).toMap()).containsOnlyKeys("item", lock.key());
                 client.close();
-                assertThat(root.get(Query.prefix("")).toMap()).containsOnlyKeys("/shop/item", "/shop0");
+                assertWritesAfterLosingAPermission(url, etcdctl);
+                assertThat(root.get(Query.prefix("")).toMap())
+                        .doesNotContainKey("/shop/" + lock.key())
+                        .containsKeys("/shop/item", "/shop0");
                 ClientSuite.assertFails(Reason.CLOSED, () -> client.get("item"));
             } finally {
                 client.close();
             }
+        }
+    }
+
+    /** Attaching a key to a shared lease takes the permission for all other keys of that lease. */
+    private static void assertWritesAfterLosingAPermission(String url, Consumer<String> etcdctl) {
+        etcdctl.accept("--user=root:secret role grant-permission shop --prefix readwrite /former/");
+        try (EtcdClient client = to(url).user("shop", "secret").connect()) {
+            IntStream.range(0, 110).forEach(i -> client.put("/former/" + i, "", Duration.ofHours(1)));
+            etcdctl.accept("--user=root:secret role revoke-permission shop --prefix /former/");
+            assertThat(client.put("/shop/expiring", "", Duration.ofHours(1))).isPositive();
         }
     }
 }

@@ -94,7 +94,9 @@ public final class ResponseBacklog {
             add(-bytes);
         }
 
-        /** Counts bytes that belong to no connection: shared parts whose first holder is gone. Negative to return them. */
+        /**
+         * Counts bytes that belong to no connection: shared parts whose first holder is gone. Negative to return them.
+         */
         void countForAll(long bytes) {
             budget.take(bytes);
         }

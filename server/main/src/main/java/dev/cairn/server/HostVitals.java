@@ -88,7 +88,8 @@ final class HostVitals {
     }
 
     /**
-     * The old generation after its last collection, which is what could not be freed. It changes too rarely for a trend.
+     * The old generation after its last collection, which is what could not be freed. It changes too rarely for a
+     * trend.
      */
     private static Resource heap() {
         Resource.Builder heap = Resource.newBuilder().setName(Bound.HEAP.name());

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a JSON text into maps, lists, texts, booleans, nulls and {@link Numeral}s. A text with more than {@value #VALUES_MAX} values is refused. */
+/**
+ * Reads a JSON text into maps, lists, texts, booleans, nulls and {@link Numeral}s. A text with more than
+ * {@value #VALUES_MAX} values is refused.
+ */
 public final class JsonTree {
     /** Bounds the recursion. */
     private static final int NESTING_MAX = 100;

@@ -11,8 +11,8 @@ public final class Backoff {
     private Backoff() {}
 
     /**
-     * Returns a pause that doubles with each failure, from 25 ms to 1.6 s. Up to half of it is left out at random, so that
-     * clients that have failed together do not return together.
+     * Returns a pause that doubles with each failure, from 25 ms to 1.6 s. Up to half of it is left out at random, so
+     * that clients that have failed together do not return together.
      */
     public static long nanosAfter(int failures) {
         long nanos = FIRST_NANOS << Math.min(failures, DOUBLINGS_MAX);

@@ -402,7 +402,9 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         assertUntouched();
     }
 
-    /** Together with a voter that was put back to an older copy, the files could elect a leader of another membership. */
+    /**
+     * Together with a voter that was put back to an older copy, the files could elect a leader of another membership.
+     */
     @Test
     void shouldNotOpenItsFilesAgainOnceAPeerHasAppliedItsRemoval() throws Exception {
         startFailure = null;

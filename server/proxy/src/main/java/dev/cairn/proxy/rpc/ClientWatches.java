@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * only while there is room for their responses. Responses may be queued by any thread and are sent on that event loop.
  *
  * <p>Bounded: the queue holds at most {@link #RESPONSES_MAX} responses or {@link #BYTES_MAX} bytes (a single response
- * may exceed this), plus the notices that a watcher was created or cancelled. While the queues of all clients exceed their {@link WatchMemory}, each takes events only when it is empty. Events that do not fit are rejected;
- * their watchers rejoin a broadcast after the queue has been drained.
+ * may exceed this), plus the notices that a watcher was created or cancelled. While the queues of all clients exceed
+ * their {@link WatchMemory}, each takes events only when it is empty. Events that do not fit are rejected; their
+ * watchers rejoin a broadcast after the queue has been drained.
  */
 final class ClientWatches implements StreamObserver<WatchRequest> {
     static final int RESPONSES_MAX = 1024;

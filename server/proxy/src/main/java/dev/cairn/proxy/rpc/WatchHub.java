@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * <h2>Bounds</h2>
  *
  * The watcher of a slow client leaves its broadcast, which never waits, and joins one again at its own revision when
- * there is room ({@link ClientWatches}). A broadcast holds one response and one incomplete revision ({@link Fragments}). The number of broadcasts is bounded by the
- * watchers of clients.
+ * there is room ({@link ClientWatches}). A broadcast holds one response and one incomplete revision
+ * ({@link Fragments}). The number of broadcasts is bounded by the watchers of clients.
  */
 final class WatchHub {
     /** A broadcast with at least this many watchers does not hand them over. */
