@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 public record MemberUrl(boolean secure, String host, int port) {
     private static final int PORT_DEFAULT = 2379;
     private static final int PORT_MAX = 65_535;
-    private static final Pattern FORM = Pattern.compile(
-            "(?i)(?:(?<scheme>https?)://)?(?:\\[(?<address>[0-9a-f:.]+(?:%[\\w.-]+)?)]|(?<name>[\\w.-]+))(?::(?<port>\\d{1,5}))?/?");
+    private static final Pattern FORM = Pattern.compile("(?i)(?:(?<scheme>https?)://)?"
+            + "(?:\\[(?<address>[0-9a-f:.]+(?:%[\\w.-]+)?)]|(?<name>[\\w.-]+))" + "(?::(?<port>\\d{1,5}))?/?");
 
     /**
      * @param secureByDefault whether an endpoint without a scheme uses TLS
@@ -26,9 +26,9 @@ public record MemberUrl(boolean secure, String host, int port) {
                 : parts.group("port") == null ? PORT_DEFAULT : Integer.parseInt(parts.group("port"));
         if (port < 1 || port > PORT_MAX) {
             // What precedes an @ may be a password.
-            throw new IllegalArgumentException(
-                    "invalid endpoint \"" + text.replaceFirst("[^/]*@", "...@")
-                            + "\": expected HOST:PORT, http://HOST:PORT or https://HOST:PORT, with an IPv6 address in brackets");
+            throw new IllegalArgumentException("invalid endpoint \"" + text.replaceFirst("[^/]*@", "...@")
+                    + "\": expected HOST:PORT, http://HOST:PORT or https://HOST:PORT,"
+                    + " with an IPv6 address in brackets");
         }
         String scheme = parts.group("scheme");
         return new MemberUrl(

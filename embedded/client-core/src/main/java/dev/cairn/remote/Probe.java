@@ -56,7 +56,8 @@ final class Probe {
             MemberListRequest.newBuilder().setLinearizable(true).build();
 
     private static final String SILENCE =
-            "the member does not confirm reads; check whether it is frozen, overloaded or cut off, and whether a majority of the members run";
+            "the member does not confirm reads; check whether it is frozen, overloaded or cut off,"
+                    + " and whether a majority of the members run";
 
     enum Health {
         /** The member has not shown its cluster yet. */

@@ -45,6 +45,9 @@ import org.slf4j.LoggerFactory;
 public final class RemoteCluster implements Endpoints {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteCluster.class);
 
+    private static final String UNANSWERED =
+            "no answer to the connection yet; check the firewall, and whether the member is frozen";
+
     /** Bounds the endpoints that are learnt from the cluster. */
     private static final int ADVERTISED_MAX = 64;
 
@@ -103,11 +106,7 @@ public final class RemoteCluster implements Endpoints {
     @Override
     public String obstacle() {
         return urls.stream()
-                .map(
-                        url -> url + ": "
-                                + problems.getOrDefault(
-                                        url,
-                                        "no answer to the connection yet; check the firewall, and whether the member is frozen"))
+                .map(url -> url + ": " + problems.getOrDefault(url, UNANSWERED))
                 .collect(Collectors.joining(". ", "no member can be reached. ", ""));
     }
 
