@@ -43,7 +43,6 @@ public enum FindingKind {
             Runbook.ROLLING_UPGRADE,
             "Correct --advertise-client-urls or the --listen flags, and restart the member. Change a peer URL with"
                     + " etcdctl member update."),
-    DIFFERENT_SETTINGS(Runbook.ROLLING_UPGRADE, "Give all members the same value, and restart them one at a time."),
     RUNNING_OUT(
             Runbook.HEAVY_CLIENTS,
             "Find the client that holds the most and does not release it. Otherwise raise the limit or the heap."),
@@ -55,6 +54,7 @@ public enum FindingKind {
     MEMBER_CUT_OFF(Runbook.MEMBER_DOWN, "Check the network and the certificates between it and the leader."),
     MEMBER_REPAIRING(
             Runbook.DAMAGED_MEMBER, "Stop no other member until it votes again. If that takes long, read its log."),
+    DIFFERENT_SETTINGS(Runbook.ROLLING_UPGRADE, "Give all members the same value, and restart them one at a time."),
     FREQUENT_LOGINS(
             Runbook.HEAVY_CLIENTS,
             "Each login hashes a password with bcrypt. Let clients keep their token or use certificates, or lower"
