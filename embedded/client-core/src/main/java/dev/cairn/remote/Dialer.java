@@ -10,7 +10,6 @@ import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
@@ -104,12 +103,12 @@ final class Dialer {
         }
     }
 
-    /** Returns a channel that connects with its first call. The member's certificate must have the URL's host. */
+    /** Returns a channel that connects once, with its first call. The certificate must have the URL's host. */
     ManagedChannel open(MemberUrl url, InetSocketAddress address, @Nullable SSLContext context) {
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(address)
                 .overrideAuthority(authorityOf(url))
                 .eventLoopGroup(group)
-                .channelType(NioSocketChannel.class, InetSocketAddress.class)
+                .channelFactory(new SingleConnection(), InetSocketAddress.class)
                 .directExecutor()
                 .disableRetry()
                 .flowControlWindow(WINDOW_BYTES)
