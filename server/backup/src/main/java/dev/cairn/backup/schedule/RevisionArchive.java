@@ -110,7 +110,10 @@ final class RevisionArchive {
     private long quietSince;
     private boolean failed;
     private long retryNanos;
-    private boolean gaveUp;
+
+    /** Why this member has stopped holding back compaction while it was the writer; null if it has not. */
+    private @Nullable String interruption;
+
     private volatile @Nullable Gap gap;
     private volatile @Nullable Path openFile;
     private volatile boolean rollWanted;
@@ -181,7 +184,7 @@ final class RevisionArchive {
         if (wanted == null) {
             metrics.archiveFailing.set(false);
             failed = false;
-            gaveUp = false;
+            interruption = null;
             return;
         }
         if (failed && nanos.nanos() - retryNanos < 0) {
@@ -270,9 +273,9 @@ final class RevisionArchive {
         beginnings.incrementAndGet();
         quietSince = nanos.nanos() - QUIET_NANOS;
         if (!continued && end >= 0) {
-            recordGap(end + 1, found.released(), gaveUp || lastWriter);
+            recordGap(end + 1, found.released(), interruption != null || lastWriter);
         }
-        gaveUp = false;
+        interruption = null;
         LOG.atInfo()
                 .setMessage(continued ? "resumed archiving revisions" : "started new archive; taking full backup")
                 .addKeyValue("after-revision", found.released())
@@ -323,9 +326,7 @@ final class RevisionArchive {
                 .setMessage("the archive in this directory has a gap")
                 .addKeyValue("first-revision", first)
                 .addKeyValue("last-revision", last)
-                .addKeyValue(
-                        "reason",
-                        gaveUp ? "the store could not wait for the archive" : "compacted before this member began")
+                .addKeyValue("reason", Objects.requireNonNullElse(interruption, "compacted before this member began"))
                 .log();
     }
 
@@ -356,6 +357,7 @@ final class RevisionArchive {
         if (open != null && !Files.exists(open.file())) {
             // The segment has been deleted. The next call looks for the end of the archive in the directory, and
             // continues there if the store still has the later revisions.
+            interruption = "the open segment was moved or deleted";
             closeQuietly();
             return;
         }
@@ -370,7 +372,7 @@ final class RevisionArchive {
             RevisionTail.Piece piece = from.next(PIECE_BYTES);
             if (from.isBroken()) {
                 // Rows may be missing from this piece. The next call determines whether the archive can be continued.
-                gaveUp = true;
+                interruption = "the store could not wait for the archive";
                 closeQuietly();
                 return;
             }

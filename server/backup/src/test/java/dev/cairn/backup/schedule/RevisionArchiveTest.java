@@ -307,6 +307,25 @@ class RevisionArchiveTest {
     }
 
     @Test
+    void shouldReportAGapFromATimeWithoutItsDirectory() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        fixture.write(10);
+        archive.work();
+        Path away = Files.move(fixture.directory.path(), top.resolve("away"));
+        archive.work();
+        fixture.write(10);
+        fixture.put("last", 0);
+        fixture.compact();
+        Files.move(away, fixture.directory.path());
+
+        archive.work();
+
+        assertThat(archive.recentGap()).endsWith(fixture.store.currentRevision() + " were not archived in time");
+        assertThat(fixture.metrics.archiveGivenUp.value()).isEqualTo(1);
+    }
+
+    @Test
     void shouldRestoreByTime() throws IOException {
         RevisionArchive archive = fixture.archive(1);
         archive.work();
