@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.CombinedChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpResponse;
@@ -270,6 +271,8 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         response.headers().set("Transfer-Encoding", "chunked");
         ctx.channel().config().setWriteBufferWaterMark(STREAM_WATER_MARK);
         ctx.writeAndFlush(response);
+        // This response is the connection's last one, and the stream frames its chunks itself.
+        ctx.pipeline().get(CombinedChannelDuplexHandler.class).removeOutboundHandler();
         stream = peer.attach(kind, ctx.channel());
     }
 

@@ -5,8 +5,6 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpContent;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +34,7 @@ final class StreamWriter {
     private static final int WRITE_BYTES = 256 << 10;
 
     private static final int FIRST_BYTES = 1024;
+    private static final int HEARTBEAT_BYTES = 64;
 
     private final StreamKind kind;
     private final Peer.Link link;
@@ -69,6 +68,7 @@ final class StreamWriter {
 
     /**
      * Starts to write to the response on this channel, whose header has been sent. Called on the channel's event loop.
+     * The channel must no longer encode HTTP.
      *
      * @return the connection, which the channel's handler must inform of the channel's events
      */
@@ -201,13 +201,10 @@ final class StreamWriter {
                 if (message == null) {
                     break;
                 }
-                ByteBuf out = channel.alloc().ioBuffer(FIRST_BYTES);
-                long bytes = 0;
+                ByteBuf out = HttpChunks.begin(channel.alloc(), FIRST_BYTES);
                 try {
                     do {
-                        int before = out.readableBytes();
                         encoder.encode(message, out);
-                        bytes += out.readableBytes() - before;
                         message = out.readableBytes() < WRITE_BYTES ? queue.poll() : null;
                     } while (message != null);
                 } catch (IllegalArgumentException e) {
@@ -217,7 +214,7 @@ final class StreamWriter {
                     failed(Failures.text(e));
                     return;
                 }
-                write(out, bytes);
+                write(out);
                 written = true;
             }
             if (written) {
@@ -238,17 +235,18 @@ final class StreamWriter {
                 // No heartbeat is needed: the pending data replaces it.
                 return;
             }
-            ByteBuf out = channel.alloc().ioBuffer(32);
+            ByteBuf out = HttpChunks.begin(channel.alloc(), HEARTBEAT_BYTES);
             encoder.encode(LinkHeartbeat.MESSAGE, out);
-            write(out, out.readableBytes());
+            write(out);
             channel.flush();
         }
 
-        private void write(ByteBuf out, long bytes) {
+        private void write(ByteBuf out) {
+            int bytes = out.readableBytes();
             if (writesInFlight++ == 0) {
                 progressNanos = System.nanoTime();
             }
-            ChannelFuture write = channel.write(new DefaultHttpContent(out));
+            ChannelFuture write = channel.write(HttpChunks.finish(out));
             write.addListener((ChannelFutureListener) done -> {
                 writesInFlight--;
                 progressNanos = System.nanoTime();
@@ -279,7 +277,7 @@ final class StreamWriter {
         private void end() {
             channel.eventLoop().execute(() -> {
                 stopHeartbeat();
-                channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT).addListener(ChannelFutureListener.CLOSE);
+                channel.writeAndFlush(HttpChunks.last()).addListener(ChannelFutureListener.CLOSE);
                 // The connection must also be closed if the peer takes no more data.
                 channel.eventLoop()
                         .schedule(
