@@ -21,6 +21,8 @@ final class ConnectionWakeups {
     /** Turns between two polls of the sockets. Each poll costs a system call. */
     static final int TURNS_PER_POLL = 16;
 
+    final Rounds rounds;
+
     private final EventLoop loop;
     private final Queue<Runnable> pending = new ConcurrentLinkedQueue<>();
     /** Whether a run of the queue is already submitted to the loop. */
@@ -28,6 +30,7 @@ final class ConnectionWakeups {
 
     ConnectionWakeups(EventLoop loop) {
         this.loop = loop;
+        this.rounds = new Rounds(loop.ticker());
     }
 
     /**

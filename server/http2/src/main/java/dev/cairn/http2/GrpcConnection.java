@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * the end of the turn with one write. A turn is the handling of one read, of the tasks that other threads have queued,
  * or of any other task on the loop that writes to a call.
  *
- * <p><b>Rounds.</b> Of the responses that wait for the client's windows or for the socket, a turn writes
- * {@link #ROUND_BYTES} and continues after the event loop has polled all its sockets. Otherwise a connection with a
+ * <p><b>Rounds.</b> Of the responses that wait for the client's windows or for the socket, a turn writes one of the
+ * {@link Rounds} and continues after the event loop has polled all its sockets. Otherwise a connection with a
  * large window would send a long response at once, while connections whose windows are still small send one frame per
  * poll: the more the busy clients request, the longer these would wait. Responses that can be sent at once do not wait
  * for rounds.
@@ -64,9 +64,6 @@ import org.jspecify.annotations.Nullable;
 final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.FrameListener {
     /** Receive window of a stream: bytes that a client may send before the service has consumed them. */
     static final int STREAM_WINDOW = 1 << 20;
-
-    /** Bytes of waiting responses that a connection may write before the other connections have their turn. */
-    static final int ROUND_BYTES = 128 << 10;
 
     /** The memory of a decoded header, without its name and value. */
     private static final int HEADER_BYTES = 48;
@@ -121,8 +118,11 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
     private int initialSendWindow = Http2.INITIAL_WINDOW;
     private boolean inTurn;
     private boolean flushing;
-    /** Waiting responses have used up their {@link #ROUND_BYTES}, and the loop has not polled its sockets since. */
+    /** Waiting responses have used up their round, and the loop has not polled its sockets since. */
     private boolean roundOver;
+
+    /** The last round has left responses in the queue. */
+    private boolean waitedForRound;
 
     // Keep-alive, and the limit on the client's pings.
     private final PingGuard pings;
@@ -507,7 +507,9 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
         if (ended) {
             return;
         }
-        int left = roundOver ? 0 : ROUND_BYTES;
+        Rounds rounds = Objects.requireNonNull(wakeups).rounds;
+        int allowed = roundOver ? 0 : waitedForRound ? rounds.bytesAfterWait() : Rounds.BYTES;
+        int left = allowed;
         flushing = true;
         try {
             do {
@@ -518,6 +520,10 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
             } while (left > 0 && !queue.isEmpty() && writableNow() > 0);
         } finally {
             flushing = false;
+        }
+        if (left < allowed) {
+            rounds.ended();
+            waitedForRound = !queue.isEmpty();
         }
         if (!queue.isEmpty() && writableNow() > 0) {
             // The round is used up, or the socket was full until the flush.

@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,11 +23,16 @@ class RoundsTest {
     private static final int LENGTH = 900_000;
     private static final int REQUEST_FRAME = 10_000;
     /** A frame may begin just before the end of a round. */
-    private static final int ROUND_MOST = GrpcConnection.ROUND_BYTES + Http2.MIN_FRAME_BYTES_MAX + 1000;
+    private static final int ROUND_MOST = Rounds.BYTES + Http2.MIN_FRAME_BYTES_MAX + 1000;
 
     private final EchoServer server = new EchoServer(true);
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final ByteBuf requests = Unpooled.buffer();
+
+    @BeforeEach
+    void freezeTime() {
+        channel.freezeTime();
+    }
 
     @AfterEach
     void stop() {
@@ -45,6 +52,20 @@ class RoundsTest {
         assertThat(rounds.subList(1, rounds.size()))
                 .hasSizeGreaterThan(LENGTH / 2 / ROUND_MOST)
                 .allMatch(bytes -> bytes <= ROUND_MOST);
+    }
+
+    @Test
+    void shouldWriteLongerRoundsWhileOtherWorkKeepsTheLoopBusy() {
+        greet();
+        for (int stream = 1; stream < 9; stream += 2) {
+            ask(stream, LENGTH);
+        }
+        send();
+        turn();
+
+        assertThat(roundAfter(8)).isBetween(4 * Rounds.BYTES, 5 * ROUND_MOST);
+        assertThat(roundAfter(0)).isBetween(Rounds.BYTES, ROUND_MOST);
+        assertThat(roundAfter(100)).isBetween(Rounds.BYTES_MAX, Rounds.BYTES_MAX + ROUND_MOST - Rounds.BYTES);
     }
 
     @Test
@@ -96,14 +117,26 @@ class RoundsTest {
         return rounds;
     }
 
+    private int roundAfter(long busyMillis) {
+        written();
+        channel.advanceTimeBy(busyMillis, TimeUnit.MILLISECONDS);
+        channel.runScheduledPendingTasks();
+        return written();
+    }
+
     /** Returns the number of bytes written since the last turn, and runs the next one. */
     private int turn() {
+        int bytes = written();
+        channel.runScheduledPendingTasks();
+        return bytes;
+    }
+
+    private int written() {
         int bytes = 0;
         for (ByteBuf out = channel.readOutbound(); out != null; out = channel.readOutbound()) {
             bytes += out.readableBytes();
             out.release();
         }
-        channel.runScheduledPendingTasks();
         return bytes;
     }
 
