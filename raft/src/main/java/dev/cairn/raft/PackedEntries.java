@@ -121,7 +121,8 @@ final class PackedEntries {
         chunksStart += (long) unused.size() * CHUNK_BYTES;
         spare.addAll(unused);
         unused.clear();
-        while (spare.size() > chunks.size() / SPARE_SHARE) {
+        // A chunk that is given up becomes garbage in the old generation, so only a log that shrinks gives up any.
+        while (spare.size() > chunks.size()) {
             spare.removeLast();
         }
         if (capacity() > SLOTS_MIN && size < capacity() / 8) {

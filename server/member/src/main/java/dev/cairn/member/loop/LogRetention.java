@@ -7,7 +7,7 @@ import dev.cairn.raft.message.ConfState;
 
 /**
  * Drops applied entries from the log in memory. The configured number of the newest ones stay, so that followers that
- * keep up are served from memory: no more than 16 MiB, unless that number is above the default. Slower followers are
+ * keep up are served from memory: no more than 4 MiB, unless that number is above the default. Slower followers are
  * served from the log's files ({@link LoggedEntries}).
  *
  * <p>If the log exceeds its share of the heap, only the newest entries of the default setting stay. Those go only when

@@ -25,8 +25,8 @@ import dev.cairn.config.ServerConfig;
  * @param appendsMax the appends that wait for the log
  * @param writeBytesMax the size at which the log ends a batch and syncs it
  * @param logBytesMax the log in memory while this member still has committed entries to apply
- * @param newestBytesMax the applied entries in memory. A few seconds of writes are enough for a follower that is behind
- *     when the leader changes, and 5000 pods would take 60 MB on every member
+ * @param newestBytesMax the applied entries in memory. A follower that lacks more is served from the log's files, and
+ *     5000 pods would take 60 MB on every member
  * @param compactEveryEntries the entries that gather in memory before older ones are dropped
  * @param compactEveryBytes the same limit for their size
  * @param droppedInflightMax the messages with entries from the log's files that a follower has not acknowledged
@@ -85,7 +85,7 @@ public record LoopLimits(
                 /* appendsMax= */ 4096,
                 /* writeBytesMax= */ 16 << 20,
                 /* logBytesMax= */ heapBytes / 16 * 5,
-                /* newestBytesMax= */ Math.min(16 << 20, queueBytesMax / 2),
+                /* newestBytesMax= */ Math.min(4 << 20, queueBytesMax / 2),
                 /* compactEveryEntries= */ 1000,
                 /* compactEveryBytes= */ 2 << 20,
                 /* droppedInflightMax= */ (int) Math.max(2, Math.min(16, heapBytes / (32 << 20))),
