@@ -55,6 +55,8 @@ final class MemTable {
     /** An entry takes some 64 bytes, so half of the slots are used at the expected size. */
     private static final int BYTES_PER_SLOT = 32;
 
+    private static final int SLOTS_GROWTH = 4;
+
     /** A key that finds no free slot among this many is only in the skip list, so collisions cost a bounded time. */
     private static final int PROBES_MAX = 8;
 
@@ -71,12 +73,12 @@ final class MemTable {
     private volatile byte[][] bytes = {new byte[CHUNK]};
 
     /**
-     * Nodes by the hash of their keys, with linear probing; {@link #HEAD} is a free slot. Allocated
-     * with the first key.
+     * Nodes by the hash of their keys, with linear probing; {@link #HEAD} is a free slot. The writer replaces it with a
+     * larger table when it is half full. A reader that still has the old table misses only nodes of later transactions.
      */
     private volatile int[] slots = {HEAD};
 
-    private final int slotCount;
+    private final int slotsMax;
 
     // Writer only.
     private int nodesEnd = NEXT + LEVELS;
@@ -92,7 +94,7 @@ final class MemTable {
 
     /** @param expectedBytes the size up to which the table is used; it can grow beyond it */
     MemTable(long expectedBytes) {
-        slotCount = Math.toIntExact(Math.max(PROBES_MAX, Long.highestOneBit(expectedBytes) / BYTES_PER_SLOT));
+        slotsMax = Math.toIntExact(Math.max(PROBES_MAX, Long.highestOneBit(expectedBytes) / BYTES_PER_SLOT));
     }
 
     /** Removes everything, and keeps the memory for new entries. There must be no readers. */
@@ -172,7 +174,10 @@ final class MemTable {
         for (int level = 0; level < levels; level++) {
             setLink(node, NEXT + level, link(previous[level], NEXT + level));
         }
-        addSlot(key, node);
+        if (2 * entries >= slots.length && slots.length < slotsMax) {
+            growSlots();
+        }
+        addSlot(slots, node);
         for (int level = 0; level < levels; level++) {
             setLink(previous[level], NEXT + level, node);
         }
@@ -237,18 +242,25 @@ final class MemTable {
         return (long) LONG.get(bytes[change >>> CHUNK_BITS], (change & CHUNK_MASK) + TRANSACTION_AT);
     }
 
-    private static int hash(byte[] key) {
+    private static int hash(byte[] array, int from, int length) {
         CRC32C crc = new CRC32C();
-        crc.update(key);
+        crc.update(array, from, length);
         return (int) crc.getValue();
     }
 
-    private void addSlot(byte[] key, int node) {
-        if (slots.length < slotCount) {
-            slots = new int[slotCount];
+    private void growSlots() {
+        int[] grown = new int[Math.min(slotsMax, SLOTS_GROWTH * slots.length)];
+        for (int node = link(HEAD, NEXT); node != HEAD; node = link(node, NEXT)) {
+            addSlot(grown, node);
         }
-        int[] table = slots;
-        int hash = hash(key);
+        slots = grown;
+    }
+
+    private void addSlot(int[] table, int node) {
+        int position = link(node, KEY);
+        byte[] chunk = bytes[position >>> CHUNK_BITS];
+        int at = position & CHUNK_MASK;
+        int hash = hash(chunk, at + Short.BYTES, (short) SHORT.get(chunk, at));
         for (int probe = 0; probe < PROBES_MAX; probe++) {
             int slot = (hash + probe) & (table.length - 1);
             if (table[slot] == HEAD) {
@@ -261,7 +273,7 @@ final class MemTable {
     /** The node of a key, or {@link #HEAD}. A search in the skip list would miss the processor's cache many times. */
     private int find(byte[] key) {
         int[] table = slots;
-        int hash = hash(key);
+        int hash = hash(key, 0, key.length);
         for (int probe = 0; probe < PROBES_MAX; probe++) {
             int node = (int) LINK.getAcquire(table, (hash + probe) & (table.length - 1));
             if (node == HEAD || compare(node, key) == 0) {
