@@ -8,8 +8,8 @@ package dev.cairn.mvcc;
  */
 public interface Flusher {
     /**
-     * Flushes if the interval is over or enough operations are pending. Removes one batch of compacted revisions if one
-     * is due.
+     * Flushes if the interval for this amount of changes is over. Removes one batch of compacted revisions if one is
+     * due.
      *
      * @param nowNanos a monotonic clock, the same in every call
      * @return the number of tasks done; 0 means that the caller may idle

@@ -22,6 +22,7 @@ public final class StoreOptions implements Cloneable {
 
     private final Backend.Factory backend;
     private long flushIntervalNanos = Duration.ofMillis(100).toNanos();
+    private long smallFlushIntervalNanos;
     private int flushOperationsMax = 10_000;
     private long overlayBytesMax = 64L << 20;
     private int compactionBatchMax = 1_000;
@@ -112,6 +113,12 @@ public final class StoreOptions implements Cloneable {
         return copy;
     }
 
+    public StoreOptions withSmallFlushInterval(long intervalNanos) {
+        StoreOptions copy = copy();
+        copy.smallFlushIntervalNanos = intervalNanos;
+        return copy;
+    }
+
     public StoreOptions withCompaction(int batchMax, long pauseNanos) {
         StoreOptions copy = copy();
         copy.compactionBatchMax = batchMax;
@@ -162,9 +169,17 @@ public final class StoreOptions implements Cloneable {
         return backend;
     }
 
-    /** The maximum time for which an applied entry is only in memory, as long as the flusher keeps up. */
+    /** The usual time between two flushes. */
     public long flushIntervalNanos() {
         return flushIntervalNanos;
+    }
+
+    /**
+     * The time between two flushes while there are few changes. It is the maximum time for which an applied entry is
+     * only in memory, as long as the flusher keeps up.
+     */
+    public long smallFlushIntervalNanos() {
+        return Math.max(flushIntervalNanos, smallFlushIntervalNanos);
     }
 
     /** The number of changes in memory that starts a flush before the interval is over. */

@@ -22,7 +22,6 @@ import dev.cairn.mvcc.format.Version;
 import dev.cairn.mvcc.index.BufferedIndex;
 import dev.cairn.mvcc.index.KeyCounts;
 import dev.cairn.mvcc.overlay.ChangeList;
-import dev.cairn.mvcc.overlay.Overlay;
 import dev.cairn.mvcc.overlay.OverlayGeneration;
 import dev.cairn.mvcc.recovery.PartialEntryCleanup;
 import dev.cairn.mvcc.recovery.StoreAtStart;
@@ -70,6 +69,12 @@ public final class StoreFlusher implements Flusher {
      * not counted here.
      */
     private static final int FLUSH_SHARE = 20;
+
+    /**
+     * Changes below {@code 1 / SMALL_FLUSH_SHARE} of the overlay's limit may wait longer. They are safe in the log, and
+     * the two syncs of a commit cost more than writing them, and delay the syncs of the log.
+     */
+    private static final int SMALL_FLUSH_SHARE = 128;
 
     private final StoreState state;
     private final StoreOptions options;
@@ -140,11 +145,7 @@ public final class StoreFlusher implements Flusher {
                 compactedAtNanos = nowNanos - options.compactionPauseNanos();
             }
             int done = 0;
-            Overlay.View view = state.overlay().view();
-            boolean intervalOver = nowNanos - flushedAtNanos >= options.flushIntervalNanos();
-            boolean large = view.active().operations() >= options.flushOperationsMax()
-                    || view.active().dataBytes() >= options.overlayBytesMax() / FLUSH_SHARE;
-            if (intervalOver || large) {
+            if (nowNanos - flushedAtNanos >= flushIntervalNanos()) {
                 flushedAtNanos = nowNanos;
                 done += flushLocked() ? 1 : 0;
                 revisions.trainIfDue();
@@ -157,6 +158,17 @@ public final class StoreFlusher implements Flusher {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** The time after the last flush at which the present changes are due. */
+    private long flushIntervalNanos() {
+        OverlayGeneration changes = state.overlay().view().active();
+        if (changes.operations() >= options.flushOperationsMax()
+                || changes.dataBytes() >= options.overlayBytesMax() / FLUSH_SHARE) {
+            return 0;
+        }
+        boolean small = changes.bytes() < options.overlayBytesMax() / SMALL_FLUSH_SHARE;
+        return small && !compactor.awaitsFlush() ? options.smallFlushIntervalNanos() : options.flushIntervalNanos();
     }
 
     @Override

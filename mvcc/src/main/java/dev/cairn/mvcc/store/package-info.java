@@ -3,7 +3,7 @@
  * {@link dev.cairn.mvcc.store.MvccStore}, which documents threads, log entries and errors.
  *
  * <p><b>Writes.</b> The apply loop opens a {@code WriteScope}. It looks up the newest version of the key, adds the new
- * version to the active generation of the overlay and publishes the revision. Within about 100 ms, the flusher freezes
+ * version to the active generation of the overlay and publishes the revision. Within about 500 ms, the flusher freezes
  * the generation between two log entries, writes it to the backend in one durable transaction together with the applied
  * index, and drops it.
  *

@@ -15,13 +15,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When the flusher starts before its interval is over. */
+/** When the flusher starts a flush. */
 class StoreFlusherTest {
+    private static final long INTERVAL_NANOS = Duration.ofHours(1).toNanos();
     private static final int OPERATIONS_MAX = 100;
     private static final int OVERLAY_BYTES_MAX = 1 << 20;
 
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk())
-            .withFlush(Duration.ofHours(1).toNanos(), OPERATIONS_MAX, OVERLAY_BYTES_MAX)
+            .withFlush(INTERVAL_NANOS, OPERATIONS_MAX, OVERLAY_BYTES_MAX)
+            .withSmallFlushInterval(2 * INTERVAL_NANOS)
             .withIndexBytesMax(1 << 20));
     private long index;
 
@@ -67,6 +69,34 @@ class StoreFlusherTest {
         store.flusher().doWork(1);
 
         assertThat(store.flusher().durableIndex()).isEqualTo(6);
+    }
+
+    @Test
+    void shouldLetASmallChangeWaitForTheLongerInterval() throws KvException {
+        put(1, 100);
+        store.flusher().doWork(INTERVAL_NANOS);
+        assertThat(store.flusher().durableIndex()).isZero();
+
+        store.flusher().doWork(2 * INTERVAL_NANOS);
+        assertThat(store.flusher().durableIndex()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldFlushLargerChangesAfterTheUsualInterval() throws KvException {
+        put(1, 10_000);
+        store.flusher().doWork(INTERVAL_NANOS);
+
+        assertThat(store.flusher().durableIndex()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldNotDelayACompaction() throws KvException {
+        put(1, 100);
+        store.scheduleCompaction(store.currentRevision(), null);
+        store.applied(++index, 1);
+        store.flusher().doWork(INTERVAL_NANOS);
+
+        assertThat(store.flusher().durableIndex()).isEqualTo(2);
     }
 
     @Test

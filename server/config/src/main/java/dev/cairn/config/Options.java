@@ -84,7 +84,7 @@ final class Options {
             "backend-batch-interval",
             "0s",
             Section.MEMBER,
-            "Maximum time between two commits of the database (0 means 100ms).");
+            "Maximum time between two commits of the database (0 means 100ms, or 500ms under a light load).");
     static final Option<Long> BACKEND_BATCH_LIMIT = signed(
             "backend-batch-limit",
             "0",

@@ -26,6 +26,7 @@ public final class ServerConfig {
     static final int BCRYPT_COST_MIN = 4;
     static final int BCRYPT_COST_MAX = 31;
     private static final Duration BATCH_INTERVAL_DEFAULT = Duration.ofMillis(100);
+    private static final Duration SMALL_BATCH_INTERVAL_DEFAULT = Duration.ofMillis(500);
     private static final Duration COMPACTION_SLEEP_DEFAULT = Duration.ofMillis(10);
     private static final Duration PROGRESS_NOTIFY_DEFAULT = Duration.ofMinutes(10);
     private static final Duration PROGRESS_NOTIFY_MIN = Duration.ofMillis(100);
@@ -187,6 +188,16 @@ public final class ServerConfig {
 
     public Duration backendBatchInterval() {
         return positiveOr(values.get(Options.BACKEND_BATCH_INTERVAL), BATCH_INTERVAL_DEFAULT);
+    }
+
+    /**
+     * The interval for batches with few changes. It is longer only by default, and not for a member with an archive,
+     * which gets a revision when it is committed.
+     */
+    public Duration smallBatchInterval() {
+        return values.get(Options.BACKUP_ARCHIVE)
+                ? backendBatchInterval()
+                : positiveOr(values.get(Options.BACKEND_BATCH_INTERVAL), SMALL_BATCH_INTERVAL_DEFAULT);
     }
 
     public int backendBatchLimit() {

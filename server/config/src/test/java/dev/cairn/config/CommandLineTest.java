@@ -276,6 +276,15 @@ class CommandLineTest {
     }
 
     @Test
+    void shouldDelaySmallBatchesOnlyIfNobodyReliesOnTheInterval() {
+        assertThat(config().smallBatchInterval()).hasMillis(500);
+        assertThat(config("--backend-batch-interval=100ms").smallBatchInterval())
+                .hasMillis(100);
+        assertThat(config("--backup-dir=backups", "--backup-archive").smallBatchInterval())
+                .hasMillis(100);
+    }
+
+    @Test
     void shouldReplaceZeroesByDefaults() {
         ServerConfig config = config();
         assertThat(config.quotaBackendBytes()).isEqualTo(2L << 30);

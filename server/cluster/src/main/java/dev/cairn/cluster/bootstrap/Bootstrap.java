@@ -103,6 +103,7 @@ public final class Bootstrap {
                             config.backendBatchInterval().toNanos(),
                             config.backendBatchLimit(),
                             Math.min(OVERLAY_BYTES_MAX, config.heapBytes() / 4))
+                    .withSmallFlushInterval(config.smallBatchInterval().toNanos())
                     .withCompaction(
                             config.compactionBatchLimit(),
                             config.compactionSleepInterval().toNanos())
