@@ -16,6 +16,10 @@ const (
 
 	// drainTimeout is how long events and answers may take after the last update.
 	drainTimeout = 15 * time.Second
+
+	// eventTTL is how long events outlive their load, as in Kubernetes. If they expired sooner, their deletion would
+	// stall whichever load runs next.
+	eventTTL = time.Hour
 )
 
 // figures is the result of a load. Times are in milliseconds. A quantile without samples is left out.
@@ -111,7 +115,7 @@ func (l *load) prepare(ctx context.Context) error {
 	defer cancel()
 	first := l.cluster.clients[0]
 	if l.mix.events > 0 {
-		lease, err := first.Grant(call, int64(l.duration.Seconds())+10)
+		lease, err := first.Grant(call, int64((eventTTL + l.duration).Seconds()))
 		if err != nil {
 			return fmt.Errorf("grant of a lease: %w", err)
 		}

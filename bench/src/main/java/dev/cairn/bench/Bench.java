@@ -5,6 +5,7 @@ import dev.cairn.bench.process.Waiting;
 import dev.cairn.bench.work.Figure;
 import dev.cairn.bench.work.Group;
 import dev.cairn.bench.work.Plan;
+import dev.cairn.bench.work.Rates;
 import dev.cairn.bench.work.Run;
 import dev.cairn.bench.work.Sample;
 import dev.cairn.bench.work.Target;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Option;
         name = "bench/run",
         description =
                 "Runs Cairn and a real etcd alternately under the same workloads, and reports the results of both."
-                        + " Without --work and --group, it runs the published workloads, which take about an hour.",
+                        + " Without --work and --group, it runs the published workloads, in about 100 minutes.",
         mixinStandardHelpOptions = true)
 public final class Bench implements Callable<Integer> {
     private static final int CLEAN_UP_TRIES = 50;
@@ -65,7 +66,7 @@ public final class Bench implements Callable<Integer> {
             names = "--share",
             defaultValue = "1",
             description = "Divides the measured seconds and the numbers of keys and leases by this number,"
-                    + " and the rate of Kubernetes' load (default: ${DEFAULT-VALUE}).")
+                    + " and the rates of the sizing workloads (default: ${DEFAULT-VALUE}).")
     private int share;
 
     @Option(
@@ -85,6 +86,12 @@ public final class Bench implements Callable<Integer> {
             defaultValue = "20",
             description = "Duration of the warm-up with the same workload, in seconds (default: ${DEFAULT-VALUE}).")
     private double warmUpSeconds;
+
+    @Option(
+            names = "--etcd-rate",
+            description = "The updates a second that etcd sustains under Kubernetes' load. The workloads run at a fifth"
+                    + " and a half of it (default: found by a search on this machine).")
+    private Optional<Integer> etcdRate = Optional.empty();
 
     @Option(names = "--cold", description = "Measures without warm-up, starting with the first request.")
     private boolean cold;
@@ -131,6 +138,9 @@ public final class Bench implements Callable<Integer> {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
                     "--closed-seconds and --seconds must be positive, and --warm-up must not be negative");
+        }
+        if (etcdRate.orElse(1) < 1) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "--etcd-rate must be at least 1");
         }
         Plan plan = new Plan(share, closedSeconds, openSeconds, cold ? 0 : warmUpSeconds);
         Path scratch = Files.createTempDirectory("bench-");
@@ -217,10 +227,24 @@ public final class Bench implements Callable<Integer> {
 
     private Results.Measurement measure(Workload workload, Plan plan, Path scratch, Progress overall)
             throws IOException {
-        try (Run oursRun = new Run(ours, oracle, kubeload, scratch, plan);
-                Run etcdRun = new Run(oracle.resolve("etcd"), oracle, kubeload, scratch, plan)) {
+        try (Run oursRun = newRun(ours, plan, scratch);
+                Run etcdRun = newRun(oracle.resolve("etcd"), plan, scratch)) {
             return measure(workload, plan, oursRun, etcdRun, overall);
         }
+    }
+
+    private Run newRun(Path server, Plan plan, Path scratch) {
+        return new Run(server, oracle, kubeload, scratch, plan, () -> rates(plan, scratch));
+    }
+
+    private Rates rates(Plan plan, Path scratch) throws IOException {
+        if (etcdRate.isEmpty()) {
+            try (Run etcd = newRun(oracle.resolve("etcd"), plan, scratch)) {
+                etcdRate = Optional.of(Rates.search(etcd).sustained());
+            }
+            progress.println("etcd sustains " + etcdRate.get() + " updates a second");
+        }
+        return new Rates(etcdRate.get());
     }
 
     private Results.Measurement measure(Workload workload, Plan plan, Run oursRun, Run etcdRun, Progress overall)

@@ -32,6 +32,8 @@ record Comparison(double ours, double etcd, double ratio, double from, double to
         double[] ratios = pairs.stream()
                 .mapToDouble(pair -> pair.ratio(name))
                 .filter(ratio -> !Double.isNaN(ratio))
+                // Pairs whose ratios are both shown as 1.00 do not disagree.
+                .map(ratio -> Math.abs(ratio - 1) < 0.005 ? 1 : ratio)
                 .sorted()
                 .toArray();
         boolean none = ratios.length == 0;
@@ -47,11 +49,20 @@ record Comparison(double ours, double etcd, double ratio, double from, double to
         return !Double.isNaN(ratio);
     }
 
-    /** Formatted like {@code 2.31 (2.20–2.45)}. */
+    /** Whether one pair favours our server and another favours etcd. The median is then no result. */
+    boolean pairsDisagree() {
+        return from < 1 && to > 1;
+    }
+
+    /** Formatted like {@code 2.31 (2.20–2.45)} or {@code no result (0.80–1.10)}. */
     String ratioWithSpread() {
-        return hasRatio()
-                ? String.format(Locale.ROOT, "%.2f (%.2f–%.2f)", ratio, from, to)
-                        .replace("Infinity", "∞")
-                : "–";
+        if (!hasRatio()) {
+            return "–";
+        }
+        return (pairsDisagree() ? "no result" : text(ratio)) + " (" + text(from) + "–" + text(to) + ")";
+    }
+
+    private static String text(double ratio) {
+        return Double.isInfinite(ratio) ? "∞" : String.format(Locale.ROOT, "%.2f", ratio);
     }
 }

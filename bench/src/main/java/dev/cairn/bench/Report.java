@@ -79,6 +79,9 @@ final class Report {
     }
 
     private static double ratio(Results.Measurement measurement, Figure figure) {
-        return Comparison.of(figure, measurement).map(Comparison::ratio).orElse(Double.NaN);
+        return Comparison.of(figure, measurement)
+                .filter(compared -> !compared.pairsDisagree())
+                .map(Comparison::ratio)
+                .orElse(Double.NaN);
     }
 }

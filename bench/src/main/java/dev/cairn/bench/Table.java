@@ -22,7 +22,8 @@ final class Table {
                     .append(String.join("; ", results.failed()))
                     .append(".\n\n");
         }
-        table.append("Values are medians. A ratio is the median of the ratios of the pairs, with their extremes.\n\n")
+        table.append("Values are medians. A ratio is the median of the ratios of the pairs, with their extremes.")
+                .append(" Pairs that disagree on which server is better give no result.\n\n")
                 .append("| workload | figure | Cairn | etcd | Cairn / etcd | target | |\n")
                 .append("|---|---|--:|--:|---|---|---|\n");
         for (Workload workload : workloads) {
@@ -65,9 +66,14 @@ final class Table {
             return "not measured";
         }
         String figure = target.figure().name();
-        boolean met = target.everyPair()
-                ? measurement.pairs().stream().allMatch(pair -> target.met(pair.ours(figure), pair.ratio(figure)))
-                : target.met(medians.ours(), medians.ratio());
+        long pairsMet = measurement.pairs().stream()
+                .filter(pair -> target.met(pair.ours(figure), pair.ratio(figure)))
+                .count();
+        boolean allMet = pairsMet == measurement.pairs().size();
+        if (target.ofRatio() && !target.everyPair() && medians.pairsDisagree() && pairsMet > 0 && !allMet) {
+            return "no result";
+        }
+        boolean met = target.everyPair() ? allMet : target.met(medians.ours(), medians.ratio());
         return met ? "met" : "**missed**";
     }
 

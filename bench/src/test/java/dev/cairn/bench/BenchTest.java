@@ -26,6 +26,7 @@ class BenchTest {
         assertThat(refusal("--group=walks")).contains("unknown group \"walks\"");
         assertThat(refusal("--share=0")).contains("--share and --pairs must be at least 1");
         assertThat(refusal("--pairs=0")).contains("--share and --pairs must be at least 1");
+        assertThat(refusal("--etcd-rate=0")).contains("--etcd-rate must be at least 1");
         assertThat(refusal("--warm-up=-1")).contains("--warm-up");
         assertThat(refusal("--seconds=0")).contains("--seconds");
     }

@@ -20,6 +20,9 @@ class ReportTest {
     private static final Workload PUT = Workloads.named("put, 1000 clients").orElseThrow();
     private static final Workload RESTART = Workloads.named("start, empty").orElseThrow();
     private static final Workload KUBERNETES = Workloads.named("Kubernetes").orElseThrow();
+    private static final String EVENTS = "at saturation: event p99";
+    private static final Workload ORDINARY =
+            Workloads.named("Kubernetes, after ten minutes").orElseThrow();
     private static final Figure OVER = new Figure("over 50 ms", "", false);
 
     private static Sample sample(double perSecond, double p50) {
@@ -44,14 +47,14 @@ class ReportTest {
     }
 
     /** @param values ours and etcd's, for each pair */
-    private static Results kubernetes(String name, String unit, double... values) {
+    private static Results pairs(Workload workload, String name, String unit, double... values) {
         Figure figure = new Figure(name, unit, false);
         Results.Measurement measurement = new Results.Measurement();
         for (int i = 0; i < values.length; i += 2) {
             measurement.add(new Sample().add(figure, values[i]), new Sample().add(figure, values[i + 1]));
         }
         Results results = new Results("a machine");
-        results.put(KUBERNETES.name(), measurement);
+        results.put(workload.name(), measurement);
         return results;
     }
 
@@ -85,17 +88,34 @@ class ReportTest {
 
     @Test
     void shouldMissATargetForEveryPairByOnePair() {
-        assertThat(table(kubernetes("steady: p99", "ms", 1, 10, 1, 10, 5, 10)))
+        assertThat(table(pairs(ORDINARY, "a half: p99", "ms", 1, 10, 1, 10, 5, 10)))
                 .contains("| 0.10 (0.10–0.50) | ratio ≤ 0.4 in every pair | **missed** |");
-        assertThat(table(kubernetes("steady: p99", "ms", 1, 10, 1, 10, 4, 10)))
+        assertThat(table(pairs(ORDINARY, "a half: p99", "ms", 1, 10, 1, 10, 4, 10)))
                 .contains("| 0.10 (0.10–0.40) | ratio ≤ 0.4 in every pair | met |");
     }
 
     @Test
     void shouldCountThePairsInWhichEtcdHasZero() {
         String slow = "rolling restart: requests over 100 ms";
-        assertThat(table(kubernetes(slow, "", 5, 0, 5, 0, 1, 10))).contains("| ∞ (0.10–∞) | ratio ≤ 1 | **missed** |");
-        assertThat(table(kubernetes(slow, "", 0, 0))).contains("| 0 | 0 | – | ratio ≤ 1 | met |");
+        assertThat(table(pairs(KUBERNETES, slow, "", 5, 0, 5, 0, 20, 10)))
+                .contains("| ∞ (2.00–∞) | ratio ≤ 1 | **missed** |");
+        assertThat(table(pairs(KUBERNETES, slow, "", 0, 0))).contains("| 0 | 0 | – | ratio ≤ 1 | met |");
+    }
+
+    @Test
+    void shouldGiveNoResultIfThePairsDisagreeInDirection(@TempDir Path directory) throws IOException {
+        Results mixed = pairs(KUBERNETES, EVENTS, "ms", 1, 10, 7, 10, 40, 10);
+        assertThat(table(mixed)).contains("| no result (0.10–4.00) | ratio ≤ 1 | no result |");
+        new Report(directory).write(Workloads.all(), mixed);
+        assertThat(directory.resolve("kubernetes.svg")).content().doesNotContain(">0.70</text>");
+    }
+
+    @Test
+    void shouldJudgeATargetOnWhichAllPairsAgree() {
+        assertThat(table(pairs(ORDINARY, "a fifth: p50", "ms", 9, 10, 11, 10)))
+                .contains("| no result (0.90–1.10) | ratio ≤ 0.8 | **missed** |");
+        assertThat(table(pairs(ORDINARY, "a fifth: anonymous memory", "MiB", 9, 10, 11, 10)))
+                .contains("| no result (0.90–1.10) | ratio ≤ 1.5 | met |");
     }
 
     @Test
@@ -108,16 +128,16 @@ class ReportTest {
     @Test
     void shouldReplaceAnEarlierReport(@TempDir Path directory) throws IOException {
         new Report(directory).write(Workloads.all(), results());
-        Results later = kubernetes("steady: p99", "ms", 1, 4);
+        Results later = pairs(ORDINARY, "a half: p99", "ms", 1, 4);
         new Report(directory).write(Workloads.all(), later);
 
         JsonObject json = JsonParser.parseString(Files.readString(directory.resolve("results.json")))
                 .getAsJsonObject();
         assertThat(json.get("conditions").getAsString()).isEqualTo("a machine");
-        assertThat(json.getAsJsonObject("workloads").keySet()).containsExactly(KUBERNETES.name());
+        assertThat(json.getAsJsonObject("workloads").keySet()).containsExactly(ORDINARY.name());
         assertThat(directory.resolve("table.md")).hasContent(table(later));
         assertThat(directory.resolve("ratios.svg")).content().doesNotContain(PUT.name());
-        assertThat(directory.resolve("kubernetes.svg")).content().contains(">steady: p99</text>", ">0.25</text>");
+        assertThat(directory.resolve("kubernetes.svg")).content().contains(">a half: p99</text>", ">0.25</text>");
     }
 
     @Test

@@ -4,15 +4,21 @@ import dev.cairn.bench.process.Members;
 import dev.cairn.bench.process.Setting;
 import java.io.IOException;
 
-/** All three members restart on a filled store, and get Kubernetes' load as soon as they serve. */
-record ColdStart(Heading heading, KubernetesCluster size) implements Workload {
-    private static final String PHASE = "first 15 s after a restart";
-    static final Figure P99 = Figures.P99.in(PHASE);
+/**
+ * All three members restart on a filled store, and get Kubernetes' load as soon as they serve: once at each of the
+ * {@link Rates}.
+ */
+record ColdStart(Heading heading) implements Workload {
+    private static final String FIFTH = Rates.FIFTH + ", first 20 s";
+    private static final String HALF = Rates.HALF + ", first 20 s";
+    private static final double SECONDS = 20;
 
-    private static final double SECONDS = 15;
+    /** An estimate for three starts and stops. */
+    private static final double AROUND_SECONDS = 15;
 
-    /** An estimate for two starts and a stop. */
-    private static final double AROUND_SECONDS = 12;
+    static Target[] allTargets() {
+        return new Target[] {Target.ratio(Figures.P99.in(FIFTH), 2), Target.ratio(Figures.P99.in(HALF), 2)};
+    }
 
     @Override
     public Setting setting() {
@@ -21,21 +27,24 @@ record ColdStart(Heading heading, KubernetesCluster size) implements Workload {
 
     @Override
     public double seconds(Plan plan) {
-        return AROUND_SECONDS + size.under(plan).fillSeconds(setting().members()) + SECONDS / plan.share();
+        return AROUND_SECONDS
+                + KubernetesCluster.HEADLINE.under(plan).fillSeconds(setting().members())
+                + 2 * SECONDS / plan.share();
     }
 
     @Override
     public Sample run(Run run) throws IOException {
-        KubernetesCluster cluster = size.under(run.plan());
+        KubernetesCluster size = KubernetesCluster.HEADLINE.under(run.plan());
+        Rates rates = run.rates();
         try (Members members = run.start(setting())) {
-            cluster.fill(run, members);
-            members.restartTogether();
-            Phase cold = cluster.measure(run, members, SECONDS / run.plan().share());
-            return new Sample()
-                    .add(Figures.THROUGHPUT.in(PHASE), cold.clients().get("rate"))
-                    .add(Phase.CPU.in(PHASE), cold.cpuMillisPerUpdate())
-                    .add(Figures.P50.in(PHASE), cold.clients().get("p50"))
-                    .add(P99, cold.clients().get("p99"));
+            size.fill(run, members);
+            Sample sample = afterRestart(run, members, size.at(rates.fifth())).addTo(new Sample(), FIFTH);
+            return afterRestart(run, members, size.at(rates.half())).addTo(sample, HALF);
         }
+    }
+
+    private static Phase afterRestart(Run run, Members members, KubernetesCluster cluster) throws IOException {
+        members.restartTogether();
+        return cluster.measure(run, members, SECONDS / run.plan().share());
     }
 }

@@ -5,8 +5,8 @@ import dev.cairn.bench.process.Setting;
 import java.io.IOException;
 
 /**
- * The steady load of {@link KubernetesLoad} for an hour on the same connections, with the memory and the pauses of each
- * five minutes. As in Kubernetes, events live for an hour, so the store gains a key with every tenth update.
+ * Kubernetes' load at half of what etcd sustains, for an hour on the same connections, with the memory and the pauses of
+ * each five minutes. As in Kubernetes, events live for an hour, so the store gains a key with every tenth update.
  */
 record Endurance(Heading heading, KubernetesCluster size) implements Workload {
     /** The peak of the last part to that of the second; the first contains the JVM's compilations. */
@@ -40,7 +40,7 @@ record Endurance(Heading heading, KubernetesCluster size) implements Workload {
 
     @Override
     public Sample run(Run run) throws IOException {
-        KubernetesCluster cluster = size.under(run.plan());
+        KubernetesCluster cluster = size.under(run.plan()).at(run.rates().half());
         int share = run.plan().share();
         try (Members members = run.start(setting())) {
             cluster.fill(run, members);

@@ -46,6 +46,7 @@ record HighestRate(Heading heading, KubernetesCluster size) implements Workload 
         Members members = run.kept(setting(), filled -> {
             cluster.fill(run, filled, KubernetesCluster.FILL_IN_BATCHES);
             Preload.untilSnapshot(filled);
+            filled.first().stop();
         });
         Server server = members.first();
         try {

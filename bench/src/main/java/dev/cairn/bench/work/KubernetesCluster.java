@@ -12,8 +12,8 @@ import java.util.List;
  * @param rate updates a second; 0 for as many as the callers achieve
  */
 record KubernetesCluster(int nodes, int pods, int rate) {
-    /** The cluster of the headline figures. */
-    static final KubernetesCluster HEADLINE = new KubernetesCluster(5_000, 10_000, 1_000);
+    /** The cluster of the headline figures, at saturation. */
+    static final KubernetesCluster HEADLINE = new KubernetesCluster(5_000, 10_000, 0);
 
     /** Fills faster than single puts. More would enlarge the log entries, of which etcd keeps 5,000 in memory. */
     static final String FILL_IN_BATCHES = "--fill-batch=10";

@@ -10,13 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The load of Kubernetes' API servers on three members, in phases that follow each other without a pause. The targets
- * hold for exactly these phases: a change of their order, rates or durations makes figures incomparable.
+ * Kubernetes' load under stress, in phases that follow each other without a pause: saturation, clients that list all
+ * pods without pages, progress requests, and a rolling restart. The targets hold for exactly these phases.
  */
-record KubernetesLoad(Heading heading, KubernetesCluster size) implements Workload {
-    private static final String FIRST = "first 20 s";
-    private static final String NEXT = "next 80 s";
-    private static final String STEADY = "steady";
+record KubernetesLoad(Heading heading) implements Workload {
     private static final String SATURATED = "at saturation";
     private static final String LISTERS = "with 4 listers";
 
@@ -30,12 +27,11 @@ record KubernetesLoad(Heading heading, KubernetesCluster size) implements Worklo
     private static final Figure LONGEST = Figure.of("longest request", "ms").in(ROLLING);
     private static final Figure TOOK = Figure.of("duration", "s").in(ROLLING);
 
-    private static final double FIRST_SECONDS = 20;
-    private static final double NEXT_SECONDS = 80;
-    private static final double STEADY_SECONDS = 40;
+    /** The warm-up runs at saturation, where the JVM compiles in a minute what takes ten at an ordinary rate. */
+    private static final double WARM_UP_SECONDS = 50;
 
-    /** Of each later phase. */
-    private static final double SHORT_SECONDS = 20;
+    private static final double PHASE_SECONDS = 20;
+    private static final double PROGRESS_SECONDS = 10;
 
     /** Before each restart and after the last, so that the clients connect to the restarted member again. */
     private static final double BETWEEN_RESTARTS_SECONDS = 2;
@@ -43,22 +39,13 @@ record KubernetesLoad(Heading heading, KubernetesCluster size) implements Worklo
     private static final double ROLLING_SECONDS_MAX = 900;
 
     /** Estimates: of a rolling restart, and of the starts and ends of members and clients. */
-    private static final double ROLLING_SECONDS = 30;
+    private static final double ROLLING_SECONDS = 20;
 
     private static final double AROUND_SECONDS = 12;
 
     static Target[] allTargets() {
         return new Target[] {
-            Target.ratio(Figures.P50.in(FIRST), 1),
-            Target.ratio(Figures.P99.in(FIRST), 1),
-            Target.ratio(Phase.CPU.in(STEADY), 0.7),
-            Target.ratio(Figures.P99.in(STEADY), 0.4).inEveryPair(),
-            Target.ratio(Phase.EVENT_P99.in(STEADY), 0.4).inEveryPair(),
-            Target.ratio(Phase.LIST.in(STEADY), 0.6),
-            Target.ratio(Figures.ANONYMOUS.in(STEADY), 2),
-            Target.ours(Phase.LONGEST_PAUSE.in(STEADY), 20).inEveryPair(),
-            Target.ours(Phase.FULL_COLLECTIONS.in(STEADY), 0).inEveryPair(),
-            Target.ratio(Figures.THROUGHPUT.in(SATURATED), 2.5),
+            Target.ratio(Rates.RATE.in(SATURATED), 2.5),
             Target.ratio(Phase.EVENT_P99.in(SATURATED), 1),
             Target.ratio(Figures.ANONYMOUS.in(SATURATED), 2),
             Target.ratio(Figures.P99.in(LISTERS), 0.25),
@@ -75,54 +62,38 @@ record KubernetesLoad(Heading heading, KubernetesCluster size) implements Worklo
 
     @Override
     public double seconds(Plan plan) {
-        double phases = FIRST_SECONDS + NEXT_SECONDS + STEADY_SECONDS + 3 * SHORT_SECONDS;
+        double phases = WARM_UP_SECONDS + 2 * PHASE_SECONDS + PROGRESS_SECONDS;
         return AROUND_SECONDS
-                + size.under(plan).fillSeconds(setting().members())
+                + KubernetesCluster.HEADLINE.under(plan).fillSeconds(setting().members())
                 + phases / plan.share()
                 + ROLLING_SECONDS;
     }
 
     @Override
     public Sample run(Run run) throws IOException {
-        KubernetesCluster cluster = size.under(run.plan());
+        KubernetesCluster saturating = KubernetesCluster.HEADLINE.under(run.plan());
+        KubernetesCluster half = saturating.at(run.rates().half());
         int share = run.plan().share();
-        double brief = SHORT_SECONDS / share;
         Sample sample = new Sample();
         try (Members members = run.start(setting())) {
-            cluster.fill(run, members);
-            add(sample, FIRST, cluster.measure(run, members, FIRST_SECONDS / share));
-            add(sample, NEXT, cluster.measure(run, members, NEXT_SECONDS / share));
+            saturating.fill(run, members);
+            saturating.measure(run, members, WARM_UP_SECONDS / share);
 
-            Phase steady = cluster.measure(run, members, STEADY_SECONDS / share);
-            add(sample, STEADY, steady)
-                    .add(Figures.P999.in(STEADY), steady.clients().get("p999"))
-                    .add(Phase.EVENT_P99.in(STEADY), steady.clients().get("event_p99"))
-                    .add(Phase.LIST.in(STEADY), steady.clients().get("list_p50"));
+            Phase saturated = saturating.measure(run, members, PHASE_SECONDS / share);
+            saturated
+                    .addTo(sample, SATURATED)
+                    .add(Phase.LIST.in(SATURATED), saturated.clients().get("list_p50"));
 
-            Phase saturated = cluster.at(0).measure(run, members, brief);
-            sample.add(Figures.THROUGHPUT.in(SATURATED), saturated.clients().get("rate"));
-            add(sample, SATURATED, saturated)
-                    .add(Phase.EVENT_P99.in(SATURATED), saturated.clients().get("event_p99"));
+            Phase listers = half.measure(run, members, PHASE_SECONDS / share, "--listers=4");
+            listers.addTo(sample, LISTERS).add(WHOLE_LISTS, listers.clients().get("whole_lists"));
 
-            Phase listers = cluster.at(Math.max(1, cluster.rate() / 2)).measure(run, members, brief, "--listers=4");
-            add(sample, LISTERS, listers).add(WHOLE_LISTS, listers.clients().get("whole_lists"));
-
-            Kubeload.Result progress =
-                    cluster.measure(run, members, brief, "--progress").clients();
+            Kubeload.Result progress = half.measure(run, members, PROGRESS_SECONDS / share, "--progress")
+                    .clients();
             sample.add(PROGRESS_P50, progress.get("progress_p50")).add(PROGRESS_P99, progress.get("progress_p99"));
 
-            restartAll(run, members, cluster, sample);
+            restartAll(run, members, saturating.at(run.rates().fifth()), sample);
         }
         return sample;
-    }
-
-    private static Sample add(Sample sample, String name, Phase phase) {
-        return sample.add(Phase.CPU.in(name), phase.cpuMillisPerUpdate())
-                .add(Figures.ANONYMOUS.in(name), phase.anonymousMebibytes())
-                .add(Phase.LONGEST_PAUSE.in(name), phase.longestPauseMillis())
-                .add(Phase.FULL_COLLECTIONS.in(name), phase.fullCollections())
-                .add(Figures.P50.in(name), phase.clients().get("p50"))
-                .add(Figures.P99.in(name), phase.clients().get("p99"));
     }
 
     /** Restarts the leader last, so that the leadership moves once. */

@@ -55,6 +55,18 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
         return new Phase(load.result(), readings, members.collectorLog().pauses());
     }
 
+    /** Adds the figures that every phase has, under the name of this phase. */
+    Sample addTo(Sample sample, String name) {
+        return sample.add(Rates.RATE.in(name), clients.get("rate"))
+                .add(CPU.in(name), cpuMillisPerUpdate())
+                .add(Figures.ANONYMOUS.in(name), anonymousMebibytes())
+                .add(LONGEST_PAUSE.in(name), longestPauseMillis())
+                .add(FULL_COLLECTIONS.in(name), fullCollections())
+                .add(Figures.P50.in(name), clients.get("p50"))
+                .add(Figures.P99.in(name), clients.get("p99"))
+                .add(EVENT_P99.in(name), clients.get("event_p99"));
+    }
+
     /** One of several parts of equal length, counted from 0. */
     Phase part(int number, int parts) {
         int steps = readings.size() - 1;

@@ -21,6 +21,7 @@ public final class Run implements AutoCloseable {
     private final Path kubeload;
     private final Path scratch;
     private final Plan plan;
+    private final Rates.Source rates;
     private @Nullable Members kept;
 
     /**
@@ -29,16 +30,22 @@ public final class Run implements AutoCloseable {
      * @param kubeload the program that {@code bench/kubeload} builds
      * @param scratch the parent of all data directories
      */
-    public Run(Path server, Path oracle, Path kubeload, Path scratch, Plan plan) {
+    public Run(Path server, Path oracle, Path kubeload, Path scratch, Plan plan, Rates.Source rates) {
         this.server = server;
         this.oracle = oracle;
         this.kubeload = kubeload;
         this.scratch = scratch;
         this.plan = plan;
+        this.rates = rates;
     }
 
     Plan plan() {
         return plan;
+    }
+
+    /** Call this before starting a server. */
+    Rates rates() throws IOException {
+        return rates.get();
     }
 
     /** Fills a server with the data that a workload needs. */
@@ -46,10 +53,7 @@ public final class Run implements AutoCloseable {
         void into(Members members) throws IOException;
     }
 
-    /**
-     * A server that is filled for the first pair and keeps its data for the later ones. It is returned stopped; a
-     * caller that starts it must stop it again.
-     */
+    /** Members that are started and filled for the first pair. Later pairs get them as the last one has left them. */
     Members kept(Setting setting, Fill fill) throws IOException {
         if (kept != null) {
             return kept;
@@ -57,7 +61,6 @@ public final class Run implements AutoCloseable {
         Members filled = start(setting);
         try {
             fill.into(filled);
-            filled.first().stop();
         } catch (IOException | RuntimeException e) {
             filled.close();
             throw e;

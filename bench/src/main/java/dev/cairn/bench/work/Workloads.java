@@ -19,12 +19,9 @@ public final class Workloads {
 
     /** In the order of the table. */
     private static final List<Workload> HEADLINE = List.of(
-            new KubernetesLoad(
-                    Heading.of("Kubernetes", Group.KUBERNETES, KubernetesLoad.allTargets()),
-                    KubernetesCluster.HEADLINE),
-            new ColdStart(
-                    Heading.of("Kubernetes, cold start", Group.KUBERNETES, Target.ratio(ColdStart.P99, 2)),
-                    new KubernetesCluster(2_000, 3_000, 700)),
+            new OrdinaryLoad(Heading.of("Kubernetes, after ten minutes", Group.KUBERNETES, OrdinaryLoad.allTargets())),
+            new ColdStart(Heading.of("Kubernetes, cold start", Group.KUBERNETES, ColdStart.allTargets())),
+            new KubernetesLoad(Heading.of("Kubernetes", Group.KUBERNETES, KubernetesLoad.allTargets())),
             new LimitedRestart(
                     Heading.of("rolling restart with 250 millicores", Group.RESTART, LimitedRestart.allTargets())),
             new HighestRate(
@@ -105,7 +102,7 @@ public final class Workloads {
 
     private Workloads() {}
 
-    /** The workloads that run by default and are published. Three pairs of them take about an hour. */
+    /** The workloads that run by default and are published. Three pairs of them take about an hour and a half. */
     public static List<Workload> headline() {
         return HEADLINE;
     }
