@@ -117,7 +117,9 @@ class RunbookTest {
         assertThat(filling.err()).contains("database space exceeded");
         shell(a, "etcdctl del big");
         run("nospace", 0, a).success();
-        assertThat(run("nospace", 1, a).success()).isBlank();
+        assertThat(run("nospace", 1, a).success()).contains("compacted revision");
+        run("nospace", 2, a).success();
+        assertThat(run("nospace", 3, a).success()).isBlank();
     }
 
     private void expiredCertificate() throws IOException {
@@ -148,9 +150,8 @@ class RunbookTest {
         shell(a, "curl -sf --cacert ca.crt " + a.clientUrl + "/v3/maintenance/alarm -d '{\"action\":1,\"alarm\":2}'");
         assertThat(run("corrupt", 0, a).success()).contains("alarm:CORRUPT");
         String before = shell(b, "member_id");
-        run("replace-a-member", 0, b).success();
-        run("replace-a-member", 1, b).success();
-        eventually(() -> assertVoter(run("replace-a-member", 2, b), before));
+        replace(b);
+        eventually(() -> assertVoter(run("replace-a-member", 3, b), before));
         run("corrupt", 1, a).success();
     }
 
@@ -215,12 +216,17 @@ class RunbookTest {
         shell(c, "systemctl kill etcd");
         assertThat(run("lost-quorum", 0, a).success()).contains("position");
         run("lost-quorum", 1, a).success();
-        for (Machine other : List.of(b, c)) {
-            shell(other, "move_data_away");
-            run("replace-a-member", 1, other).success();
-        }
+        run("lost-quorum", 2, a).success();
+        replace(b);
+        replace(c);
         eventually(
-                () -> assertThat(run("lost-quorum", 2, a).success()).contains(a.clientUrl, b.clientUrl, c.clientUrl));
+                () -> assertThat(run("lost-quorum", 3, a).success()).contains(a.clientUrl, b.clientUrl, c.clientUrl));
+    }
+
+    private void replace(Machine machine) {
+        run("replace-a-member", 0, machine).success();
+        run("replace-a-member", 1, machine).success();
+        run("replace-a-member", 2, machine).success();
     }
 
     private static void assertVoter(Command.Result line, String oldId) {
