@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The commands of {@code docs/operations.md}.
+ * The commands of {@code docs/operations.md}, or of another page with runbooks.
  *
  * @param preamble the commands with which each shell begins
  * @param sections the blocks of commands of each section, by its anchor
@@ -19,14 +19,22 @@ record RunbookPage(String preamble, Map<String, List<String>> sections) {
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
 
     static RunbookPage read() throws IOException {
-        String[] parts = Files.readString(Programs.repository().resolve("docs/operations.md"))
-                .split("\n## ", -1);
+        return read("docs/operations.md");
+    }
+
+    static RunbookPage read(String file) throws IOException {
+        String[] parts = Files.readString(Programs.repository().resolve(file)).split("\n## ", -1);
         Map<String, List<String>> sections = new LinkedHashMap<>();
         for (int i = 1; i < parts.length; i++) {
             String title = parts[i].substring(0, parts[i].indexOf('\n'));
             sections.put(title.toLowerCase(Locale.ROOT).replace(' ', '-'), blocks(parts[i]));
         }
         return new RunbookPage(String.join("", blocks(parts[0])), sections);
+    }
+
+    /** All blocks of a section, as one script. */
+    String commands(String section) {
+        return String.join("", sections.get(section));
     }
 
     static List<String> blocks(String text) {

@@ -1,0 +1,147 @@
+package dev.cairn.it.operations;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.it.parallel.Parallel;
+import dev.cairn.testing.tls.Authority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: the commands of {@code docs/configuration-file.md} and {@code docs/auth.md} work as they are printed. Method:
+ * three {@link Machine}s that have only a configuration file go through the sections of both pages.
+ */
+@Tag("cluster")
+@Tag("long")
+@Timeout(600)
+class ConfigurationFileManualTest {
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
+
+    private List<Machine> machines = List.of();
+    private RunbookPage page;
+    private RunbookPage runbooks;
+    private Machine a;
+    private Machine b;
+    private Machine c;
+
+    @BeforeEach
+    void foundCluster() throws IOException {
+        page = RunbookPage.read("docs/configuration-file.md");
+        runbooks = RunbookPage.read();
+        a = new Machine(directory, "a");
+        b = new Machine(directory, "b");
+        c = new Machine(directory, "c");
+        machines = List.of(a, b, c);
+        String members = machines.stream().map(m -> m.name + "=" + m.peerUrl).collect(joining(","));
+        String endpoints = machines.stream().map(m -> m.clientUrl).collect(joining(","));
+        Authority authority = new Authority("configuration file");
+        for (Machine machine : machines) {
+            machine.install(authority, members, endpoints);
+            machine.export("CAIRN_PROFILE", "small");
+            moveSettingsToFile(machine);
+        }
+        Parallel.forEach(machines, machine -> shell(machine, "systemctl start etcd"));
+    }
+
+    private static void moveSettingsToFile(Machine machine) throws IOException {
+        Path settings = machine.directory.resolve("settings");
+        Path file = machine.directory.resolve("etcd.conf.yml");
+        StringBuilder yaml = new StringBuilder("client-transport-security:");
+        yaml.append("\n  cert-file: ").append(machine.directory.resolve("server.crt"));
+        yaml.append("\n  key-file: ").append(machine.directory.resolve("server.key"));
+        for (String line : Files.readAllLines(settings)) {
+            String[] parts = line.substring("ETCD_".length()).split("=", 2);
+            String key = parts[0].toLowerCase(Locale.ROOT).replace('_', '-');
+            if (!key.endsWith("-file")) {
+                yaml.append("\n%s: '%s' # a comment".formatted(key, parts[1]));
+            }
+        }
+        Files.writeString(file, yaml);
+        Files.writeString(settings, "ETCD_CONFIG_FILE=" + file + "\n");
+        machine.export("CONFIG", file.toString());
+    }
+
+    @AfterEach
+    void killCluster() {
+        machines.forEach(Machine::close);
+    }
+
+    @Test
+    void shouldFollowBothPages() throws IOException {
+        shell(a, "etcdctl put /app/key saved");
+        shell(a, runbook("rolling-upgrade", 0));
+
+        shell(a, page.commands("change-a-setting"));
+        assertThat(a.log()).contains("\"auto-compaction-retention\":\"1h0m0s\"");
+
+        assertThat(shell(c, page.commands("replace-a-member"))).contains("removed from", "promoted in");
+        assertWhole("saved");
+
+        shell(a, "etcdctl put /app/key later");
+        List<String> force = page.sections().get("force-a-new-cluster");
+        Parallel.forEach(machines, machine -> shell(machine, force.get(0)));
+        assertThat(shell(a, force.get(1))).hasLineCount(1);
+        shell(b, page.commands("replace-a-member"));
+        shell(c, page.commands("replace-a-member"));
+        shell(a, "systemctl restart etcd");
+        assertWhole("later");
+
+        Parallel.forEach(machines, machine -> shell(machine, runbook("lost-quorum", 0)));
+        shell(b, runbook("lost-quorum", 1) + runbook("lost-quorum", 2));
+        shell(a, page.commands("replace-a-member"));
+        shell(c, page.commands("replace-a-member"));
+        assertWhole("later");
+
+        restore();
+        assertWhole("saved");
+
+        enableAndDisableUsers();
+    }
+
+    private void restore() {
+        Parallel.forEach(machines, machine -> shell(machine, "systemctl stop etcd"));
+        String seen = shell(a, runbook("restore", 0)).replaceAll("\\D", "");
+        for (Machine machine : machines) {
+            machine.export("SEEN", seen);
+            machine.export("BACKUP", a.directory.resolve("before-upgrade.db").toString());
+        }
+        Parallel.forEach(machines, machine -> shell(machine, runbook("restore", 1)));
+        Parallel.forEach(machines, machine -> shell(machine, runbook("restore", 2)));
+    }
+
+    private void enableAndDisableUsers() throws IOException {
+        RunbookPage users = RunbookPage.read("docs/auth.md");
+        a.export("ROOT_PASSWORD", "first");
+        a.export("APP_PASSWORD", "second");
+        var enabled = a.run(users.commands("enable-users"));
+        assertThat(enabled.success()).contains("Authentication Status: true");
+        assertThat(enabled.err()).contains("permission denied", "user name is empty");
+        assertThat(shell(a, users.commands("disable-users"))).endsWith("/app/key\nvalue\n");
+    }
+
+    private void assertWhole(String value) {
+        shell(a, "retry etcdctl endpoint health");
+        assertThat(shell(a, "etcdctl member list").lines()).hasSize(3).allMatch(line -> line.endsWith(", false"));
+        assertThat(shell(a, "etcdctl get /app/key --print-value-only")).isEqualTo(value + "\n");
+    }
+
+    private String runbook(String section, int block) {
+        return runbooks.sections().get(section).get(block);
+    }
+
+    private String shell(Machine machine, String commands) {
+        return machine.run(page.preamble() + commands).success();
+    }
+}
