@@ -2,7 +2,7 @@ package dev.cairn.server;
 
 import dev.cairn.admin.accounting.PrefixMonitor;
 import dev.cairn.admin.accounting.QuotaResumption;
-import dev.cairn.admin.audit.AuditLog;
+import dev.cairn.admin.audit.RecentAudit;
 import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.admin.diagnosis.DiagnosisText;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
@@ -13,13 +13,11 @@ import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
 import dev.cairn.config.Release;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.files.FileFailures;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.MemberReports;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
@@ -38,11 +36,9 @@ import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.rpc.AdminService;
 import dev.cairn.rpc.DiagnosisCalls;
 import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.threads.ThreadOwner;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.Router;
 import io.grpc.ServerServiceDefinition;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -54,15 +50,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Connects accounting, audit and reports with a member. Created and closed by one thread; its parts are thread-safe.
- */
+/** Connects accounting and reports with a member. Created and closed by one thread; its parts are thread-safe. */
 final class AdminExtension implements Extension {
     private static final int QUEUED_READS_MAX = 64;
     private static final int AUTHORS_MAX = 1000;
     private static final long RESUMPTION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final AuditLog audit;
+    private final RecentAudit recentAudit;
     private final PeerReports reports;
     private final AdminService service;
     private final QuotaResumption quotas;
@@ -83,23 +77,18 @@ final class AdminExtension implements Extension {
     /** Null without scheduled backups. */
     private volatile @Nullable Function<ReportRequest, BackupStatus> backupStatus;
 
-    /** @param audit closed with this object */
-    AdminExtension(
-            ServerConfig config,
-            MemberCore core,
-            PeerLinks peers,
-            Metrics metrics,
-            AuditLog audit,
-            Supplier<Watchdog.@Nullable Stall> stall,
-            ThreadOwner threads) {
+    AdminExtension(ServerResources resources, MemberCore core, Supplier<Watchdog.@Nullable Stall> stall) {
+        ServerConfig config = resources.config;
+        Metrics metrics = resources.metrics;
+        PeerLinks peers = resources.peers;
         replication = core.replication();
         stateMachine = core.stateMachine();
         Access access = core.accessControl().access();
         MvccStore store = stateMachine.store();
 
-        this.audit = audit;
-        pages = threads.newPool("etcd-browse", 1, QUEUED_READS_MAX);
-        scans = threads.newPool("etcd-usage", 1, QUEUED_READS_MAX);
+        recentAudit = resources.audit.recent();
+        pages = resources.threadOwner.newPool("etcd-browse", 1, QUEUED_READS_MAX);
+        scans = resources.threadOwner.newPool("etcd-usage", 1, QUEUED_READS_MAX);
         QueueMetrics queues = new QueueMetrics(metrics.cairn);
         queues.register("etcd-browse", pages);
         queues.register("etcd-usage", scans);
@@ -128,20 +117,12 @@ final class AdminExtension implements Extension {
                 replication.internalProposer(),
                 access);
         diagnosis = new DiagnosisCalls(local.id(), access, reports, new LargestPrefixes(store, scans));
-        service = new AdminService(local, reports, audit.recent(), timeline, diagnosis, pages, scans);
+        service = new AdminService(local, reports, recentAudit, timeline, diagnosis, pages, scans);
     }
 
     /** See {@link QuotaResumption#await}. */
     CompletableFuture<Void> awaitQuotas() {
         return quotas.await();
-    }
-
-    static AuditLog openAudit(ServerConfig config, Metrics metrics, ThreadOwner threads) throws StartException {
-        try {
-            return new AuditLog(config.audit(), config.memberDir(), metrics.cairn, threads.newPool("etcd-audit", 1));
-        } catch (IOException e) {
-            throw new StartException("cannot open --audit-log: " + FileFailures.text(e), e);
-        }
     }
 
     MemberReports reports() {
@@ -186,7 +167,6 @@ final class AdminExtension implements Extension {
         List<Duty> duties = new ArrayList<>(observer.duties(nowNanos));
         duties.add(PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork));
         duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor));
-        duties.add(PeriodicDuties.onlyEvery(AuditLog.REFUSAL_INTERVAL.toNanos(), nowNanos, audit::countRefusals));
         duties.add(PeriodicDuties.onlyEvery(Trends.INTERVAL.toNanos(), nowNanos, this::sampleHost));
         return duties;
     }
@@ -230,7 +210,7 @@ final class AdminExtension implements Extension {
         }
         request.getAuthorRevisionsList().stream()
                 .limit(AUTHORS_MAX)
-                .forEach(revision -> audit.recent().authorOf(revision).ifPresent(report::addAuthors));
+                .forEach(revision -> recentAudit.authorOf(revision).ifPresent(report::addAuthors));
         Function<ReportRequest, BackupStatus> backups = backupStatus;
         if (backups != null) {
             report.setBackups(backups.apply(request));
@@ -242,6 +222,5 @@ final class AdminExtension implements Extension {
     public void close() {
         pages.shutdown();
         scans.shutdown();
-        audit.close();
     }
 }

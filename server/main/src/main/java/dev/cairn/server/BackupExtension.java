@@ -1,6 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.schedule.BackupHost;
 import dev.cairn.backup.schedule.BackupRoom;
 import dev.cairn.backup.schedule.ScheduledBackups;
@@ -13,37 +12,23 @@ import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.threads.ThreadOwner;
 import java.time.Clock;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 
 /** Connects scheduled backups with a member. Created and stopped by one thread. */
 final class BackupExtension implements Extension {
     private final ScheduledBackups backups;
     private final Timelines timelines;
 
-    /**
-     * What backups prepare before the member has applied an entry.
-     *
-     * @param hadStore whether the data directory had a store before this start
-     */
-    record Start(@Nullable BackupBucket bucket, RecoveredState state, boolean hadStore, Timelines timelines) {}
-
-    BackupExtension(
-            ServerConfig config,
-            Start start,
-            MemberCore core,
-            DirectoryGuard directories,
-            AdminExtension admin,
-            ThreadOwner threads,
-            Metrics metrics) {
-        RecoveredState state = start.state();
+    BackupExtension(ServerResources resources, MemberCore core, AdminExtension admin) {
+        ServerConfig config = resources.config;
+        DirectoryGuard directories = resources.peers.directories();
+        RecoveredState state = resources.state();
         MvccStore store = state.store();
-        boolean upgraded = start.hadStore() && directories.founding() == 0 && store.currentRevision() > 1;
+        boolean upgraded = resources.hadStore && directories.founding() == 0 && store.currentRevision() > 1;
         long quota = config.quotaBackendBytes() < 0 ? BackendQuota.DEFAULT_BYTES : config.quotaBackendBytes();
-        timelines = start.timelines();
+        timelines = Objects.requireNonNull(resources.timelines);
         BackupHost host = new BackupHost(
                 state.identity(),
                 store,
@@ -57,10 +42,11 @@ final class BackupExtension implements Extension {
                 BackupRoom.beside(
                         List.of(config.memberDir(), state.walDirectory()),
                         () -> Math.max(0, quota - store.sizeOnDisk())),
-                name -> threads.newPool(name, 1),
+                name -> resources.threadOwner.newPool(name, 1),
                 Clock.systemUTC(),
                 NanoClock.SYSTEM);
-        backups = new ScheduledBackups(config.backups().orElseThrow(), start.bucket(), host, metrics.backups());
+        backups = new ScheduledBackups(
+                config.backups().orElseThrow(), resources.bucket, host, resources.metrics.backups());
         admin.reportBackups(backups::status);
     }
 

@@ -4,11 +4,10 @@ import dev.cairn.config.ConsoleMode;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.console.ConsoleHandler;
 import dev.cairn.crypto.PeerCertificate;
+import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.access.Access;
 import dev.cairn.telemetry.metrics.GrpcMetrics;
-import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.telemetry.tracing.Tracing;
 import dev.cairn.transport.gateway.Gateway;
 import dev.cairn.transport.http.HealthHandlers;
 import dev.cairn.transport.http.HttpConnection;
@@ -28,30 +27,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The content of the client port: the member's gRPC services, health and reflection, and the operational pages. */
-record ClientPortHandlers(
-        ServerConfig config, Metrics metrics, MemberHealth health, WorkerPools pools, List<Extension> extensions) {
+record ClientPortHandlers(ServerResources resources, MemberCore core, MemberHealth health, List<Extension> extensions) {
     private static final String COMMON_NAME_REFUSED =
             "CommonName of client sending a request against gateway will be ignored and not used as expected\n";
 
-    ClientPort.Content content(
-            List<ServerServiceDefinition> ofMember,
-            ServerServiceDefinition grpcHealth,
-            Tracing tracing,
-            Replication replication,
-            Access access) {
+    ClientPort.Content content(List<ServerServiceDefinition> ofMember, ServerServiceDefinition grpcHealth) {
+        ServerConfig config = resources.config;
+        Replication replication = core.replication();
         List<ServerServiceDefinition> services = new ArrayList<>(ofMember);
         services.add(grpcHealth);
         services.add(ProtoReflectionServiceV1.newInstance().bindService());
-        services.replaceAll(tracing::traced);
-        GrpcMetrics calls = metrics.grpc(services, config.extensiveMetrics());
+        services.replaceAll(resources.tracing::traced);
+        GrpcMetrics calls = resources.metrics.grpc(services, config.extensiveMetrics());
         Router pages = pages(Router.guarded(config.corsOrigins(), config.hostWhitelist()));
         StatusHandlers.addVersion(pages, () -> PeerPortHandlers.versions(replication.cluster()));
         StatusHandlers.addVariables(pages, new DebugVariables(replication.control(), commandLine())::read);
         if (config.servesProfiles()) {
-            new ProfileHandlers(pools.profiler, commandLine()).addTo(pages);
+            new ProfileHandlers(resources.pools.profiler, commandLine()).addTo(pages);
         }
         if (config.enableGrpcGateway()) {
-            addGateway(pages, services, calls, access);
+            addGateway(pages, services, calls);
         }
         if (config.console() != ConsoleMode.OFF) {
             pages.under(
@@ -69,7 +64,9 @@ record ClientPortHandlers(
         return new ClientPort.Content(services, List.of(), calls, intercepted, metricsPages);
     }
 
-    private void addGateway(Router router, List<ServerServiceDefinition> services, GrpcMetrics calls, Access access) {
+    private void addGateway(Router router, List<ServerServiceDefinition> services, GrpcMetrics calls) {
+        ServerConfig config = resources.config;
+        Access access = core.accessControl().access();
         router.alias(Gateway.OLD_PREFIX, Gateway.PREFIX);
         router.under(Gateway.PREFIX, new Gateway(services, calls, ClientPort.messageBytesMax(config)));
         if (config.clientCertAuth()) {
@@ -97,7 +94,7 @@ record ClientPortHandlers(
 
     /** The pages that the metrics URLs serve too. */
     private Router pages(Router router) {
-        StatusHandlers.addMetrics(router, () -> metrics.scrape(pools.scrapes));
+        StatusHandlers.addMetrics(router, () -> resources.metrics.scrape(resources.pools.scrapes));
         new HealthHandlers(health, health).addTo(router);
         return router;
     }

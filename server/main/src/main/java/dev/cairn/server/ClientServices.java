@@ -1,19 +1,16 @@
 package dev.cairn.server;
 
-import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.cluster.peer.MemberPromotion;
-import dev.cairn.cluster.peer.PeerLinks;
-import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.LeadershipTransfer;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.membership.Reconfiguration;
-import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.thread.DelayedTasks;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
@@ -22,22 +19,19 @@ import dev.cairn.member.thread.Watchdog;
 import dev.cairn.member.version.Downgrades;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.AuthGuard;
+import dev.cairn.rpc.AuthService;
 import dev.cairn.rpc.CallMeter;
 import dev.cairn.rpc.Caller;
-import dev.cairn.rpc.CallerProposer;
 import dev.cairn.rpc.ClientMetadata;
 import dev.cairn.rpc.ClientMeter;
 import dev.cairn.rpc.ClusterService;
 import dev.cairn.rpc.LeaderWatch;
 import dev.cairn.rpc.LearnerInterceptor;
 import dev.cairn.rpc.MaintenanceService;
-import dev.cairn.rpc.TracedProposer;
 import dev.cairn.rpc.concurrency.ElectionService;
 import dev.cairn.rpc.concurrency.LocalCalls;
 import dev.cairn.rpc.concurrency.LockService;
 import dev.cairn.storage.snapshot.SnapshotStreams;
-import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.telemetry.tracing.Tracing;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -55,8 +49,9 @@ import org.jspecify.annotations.Nullable;
 final class ClientServices {
     private static final long RENEWAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    private final ServerResources resources;
     private final Replication replication;
-    private final long electionNanos;
+    private final StateMachine stateMachine;
     private final BooleanSupplier stalled;
     private final HealthStatusManager health = new HealthStatusManager();
     private final Access access;
@@ -64,93 +59,110 @@ final class ClientServices {
     private final LeaderWatch leaderWatch;
     private final DelayedTasks renewals = new DelayedTasks(NanoClock.SYSTEM, LocalCalls.RENEWAL_INTERVAL);
     private final LearnerInterceptor learners;
+
+    /** The member's own interceptors, the outermost first. */
     private final List<ServerInterceptor> interceptors;
+
     private final List<ServerServiceDefinition> own;
 
     ClientServices(
-            ServerConfig config,
+            ServerResources resources,
             MemberCore core,
             Logins logins,
-            AuditLog audit,
             ClientTable clients,
-            PeerLinks peers,
-            Metrics metrics,
-            MemberMeter meter,
-            Tracing tracing,
-            WorkerPools pools,
             Supplier<Watchdog.@Nullable Stall> stall) {
-        stalled = () -> stall.get() != null;
-        electionNanos = TimeUnit.MILLISECONDS.toNanos(config.electionTimeoutMillis());
+        this.resources = resources;
         replication = core.replication();
-        StateMachine stateMachine = core.stateMachine();
+        stateMachine = core.stateMachine();
         access = core.accessControl().access();
-        Proposer proposer = TracedProposer.of(tracing, new CallerProposer(replication.internalProposer(), access));
-        reconfiguration = new Reconfiguration(
+        stalled = () -> stall.get() != null;
+        reconfiguration = newReconfiguration();
+        leaderWatch = new LeaderWatch(replication.status(), stalled);
+        learners = new LearnerInterceptor(replication.status(), resources.config.replica());
+        interceptors = newInterceptors(clients);
+        own = newServices(StoreServices.of(resources, core, access), logins);
+    }
+
+    private Reconfiguration newReconfiguration() {
+        return new Reconfiguration(
                 replication.cluster(),
                 replication.control(),
-                config.strictReconfigCheck(),
+                resources.config.strictReconfigCheck(),
                 replication.peers(),
                 Clock.systemUTC(),
-                meter);
-        StoreServices store = StoreServices.of(config, core, peers, metrics, pools.readers, access, proposer);
+                resources.meter);
+    }
+
+    private List<ServerInterceptor> newInterceptors(ClientTable clients) {
+        return List.of(
+                new Caller.Interceptor(),
+                new CallMeter(
+                        resources.metrics.server,
+                        new ClientMeter(clients, access),
+                        resources.config.warningUnaryRequestDuration(),
+                        resources.config.warningApplyDuration()),
+                new ClientMetadata(leaderWatch, resources.metrics.server.clientRequestsTotal),
+                learners);
+    }
+
+    private List<ServerServiceDefinition> newServices(StoreServices store, Logins logins) {
         ServerServiceDefinition kv = guarded(store.kv());
         ServerServiceDefinition watch = guarded(store.watch());
         ServerServiceDefinition lease = guarded(store.lease());
-        LocalCalls.Services local =
-                new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), renewals);
-        leaderWatch = new LeaderWatch(replication.status(), stalled);
-        learners = new LearnerInterceptor(replication.status(), config.replica());
-        interceptors = List.of(
-                new Caller.Interceptor(),
-                new CallMeter(
-                        metrics.server,
-                        new ClientMeter(clients, access),
-                        config.warningUnaryRequestDuration(),
-                        config.warningApplyDuration()),
-                new ClientMetadata(leaderWatch, metrics.server.clientRequestsTotal),
-                learners,
-                new AuditInterceptor(audit, access));
-        own = List.of(
-                intercepted(kv),
-                intercepted(watch),
-                intercepted(lease),
-                intercepted(guarded(logins.service(replication, stateMachine.headers(), tracing, proposer)
-                        .bindService())),
-                intercepted(new LockService(local::ofCurrentCaller).bindService()),
-                intercepted(new ElectionService(local::ofCurrentCaller).bindService()),
-                intercepted(guarded(new ClusterService(
-                                replication.cluster(),
-                                reconfiguration,
-                                peers.promotion(replication),
-                                replication.reads(),
-                                stateMachine.headers())
-                        .bindService())),
-                intercepted(guarded(new MaintenanceService(
-                                stateMachine.store(),
-                                proposer,
-                                replication.status(),
-                                stateMachine.alarms(),
-                                stateMachine.quota(),
-                                replication.cluster(),
-                                new LeadershipTransfer(
-                                        replication.cluster(), replication.status(), replication.control()),
-                                new Downgrades(
-                                        replication.cluster(), replication.reads(), replication.internalProposer()),
-                                stateMachine.headers(),
-                                pools.fullScans,
-                                new SnapshotStreams(
-                                        stateMachine.store(),
-                                        () -> replication.cluster().view().storageVersion(),
-                                        peers.directories()::founding,
-                                        pools.backups,
-                                        metrics.disk.backendSnapshotDurationSeconds::observeNanos))
-                        .bind())));
+        AuthService auth = logins.service(replication, stateMachine.headers(), resources.tracing, store.proposer());
+        // Locks and elections have no permission checks of their own: they call the guarded services as their caller.
+        var local = new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), renewals);
+        return List.of(
+                kv,
+                watch,
+                lease,
+                guarded(auth.bindService()),
+                new LockService(local::ofCurrentCaller).bindService(),
+                new ElectionService(local::ofCurrentCaller).bindService(),
+                guarded(newClusterService().bindService()),
+                guarded(newMaintenanceService(store.proposer()).bind()));
     }
 
-    /** The member's own services and those of the extensions. */
+    private ClusterService newClusterService() {
+        return new ClusterService(
+                replication.cluster(),
+                reconfiguration,
+                resources.peers.promotion(replication),
+                replication.reads(),
+                stateMachine.headers());
+    }
+
+    private MaintenanceService newMaintenanceService(Proposer proposer) {
+        Cluster cluster = replication.cluster();
+        var snapshots = new SnapshotStreams(
+                stateMachine.store(),
+                () -> cluster.view().storageVersion(),
+                resources.peers.directories()::founding,
+                resources.pools.backups,
+                resources.metrics.disk.backendSnapshotDurationSeconds::observeNanos);
+        return new MaintenanceService(
+                stateMachine.store(),
+                proposer,
+                replication.status(),
+                stateMachine.alarms(),
+                stateMachine.quota(),
+                cluster,
+                new LeadershipTransfer(cluster, replication.status(), replication.control()),
+                new Downgrades(cluster, replication.reads(), replication.internalProposer()),
+                stateMachine.headers(),
+                resources.pools.fullScans,
+                snapshots);
+    }
+
+    /** The member's own services and those of the extensions, each behind the interceptors of both. */
     List<ServerServiceDefinition> with(List<Extension> extensions) {
         List<ServerServiceDefinition> all = new ArrayList<>(own);
-        extensions.forEach(extension -> extension.services().forEach(each -> all.add(intercepted(guarded(each)))));
+        List<ServerInterceptor> chain = new ArrayList<>(interceptors);
+        for (Extension extension : extensions) {
+            extension.services().forEach(service -> all.add(guarded(service)));
+            chain.addAll(extension.interceptors());
+        }
+        all.replaceAll(service -> ServerInterceptors.interceptForward(service, chain));
         return all;
     }
 
@@ -159,6 +171,7 @@ final class ClientServices {
      * disk that hangs.
      */
     Duty availabilityDuty(long nowNanos) {
+        long electionNanos = TimeUnit.MILLISECONDS.toNanos(resources.config.electionTimeoutMillis());
         return PeriodicDuties.onlyEvery(electionNanos, nowNanos, () -> {
             if (stalled.getAsBoolean()) {
                 replication.failOverdue(System.nanoTime());
@@ -192,10 +205,6 @@ final class ClientServices {
     /** The service {@code grpc.health.v1.Health}. A learner refuses it, as it refuses most other calls. */
     ServerServiceDefinition healthService() {
         return ServerInterceptors.intercept(health.getHealthService(), learners);
-    }
-
-    private ServerServiceDefinition intercepted(ServerServiceDefinition service) {
-        return ServerInterceptors.interceptForward(service, interceptors);
     }
 
     /** Adds permission checks to the service. */

@@ -3,12 +3,13 @@ package dev.cairn.server;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.Router;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 
 /**
- * A feature around a member: administration, scheduled backups or the v2 API. Used by the thread that starts or
- * stops the server.
+ * A feature around a member: administration, the audit, scheduled backups or the v2 API. Used by the thread that
+ * starts or stops the server.
  */
 interface Extension {
     /** The work for the housekeeping thread. */
@@ -21,6 +22,11 @@ interface Extension {
 
     /** The gRPC services for the client port, to which the server adds permission checks. */
     default List<ServerServiceDefinition> services() {
+        return List.of();
+    }
+
+    /** The interceptors for the gRPC services of the member and of all extensions. They run after the member's own. */
+    default List<ServerInterceptor> interceptors() {
         return List.of();
     }
 

@@ -12,10 +12,8 @@ import dev.cairn.rpc.PasswordLogin;
 import dev.cairn.rpc.TracedProposer;
 import dev.cairn.telemetry.tracing.Tracing;
 import dev.cairn.threads.FairExecutor;
-import dev.cairn.threads.ThreadOwner;
 import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.Requesters;
-import java.security.SecureRandom;
 import java.util.concurrent.ExecutorService;
 
 /** Checks and hashes passwords for the services. Created by one thread; the parts that it returns are thread-safe. */
@@ -35,13 +33,13 @@ final class Logins implements AutoCloseable {
 
     private final FairExecutor inTurn;
 
-    Logins(AccessControl control, PasswordHasher hasher, SecureRandom random, ThreadOwner threads) {
+    Logins(ServerResources resources, AccessControl control) {
         this.control = control;
-        this.hasher = hasher;
-        passwords = threads.newPool(
+        hasher = resources.hasher;
+        passwords = resources.threadOwner.newPool(
                 "etcd-password", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), WAITING_MAX);
         inTurn = new FairExecutor(passwords);
-        verifier = new PasswordVerifier(hasher, random, REMEMBERED_PASSWORDS_MAX);
+        verifier = new PasswordVerifier(hasher, resources.random, REMEMBERED_PASSWORDS_MAX);
     }
 
     /** @param asCaller proposes as the user who makes the call */

@@ -1,8 +1,7 @@
 package dev.cairn.server;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.admin.audit.AuditLog;
-import dev.cairn.config.ServerConfig;
+import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.api.Completion;
@@ -21,24 +20,29 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /** What the health checks ask a member, and their metrics. Thread-safe; never blocks. */
-record MemberHealth(
-        ServerConfig config,
-        Replication replication,
-        StateMachine stateMachine,
-        AuditLog audit,
-        Watchdog watchdog,
-        Executor probes,
-        Metrics metrics)
-        implements HealthSource, HealthHandlers.HealthCounter {
+final class MemberHealth implements HealthSource, HealthHandlers.HealthCounter {
     /** The key that health checks read. */
     private static final RangeRequest HEALTH_KEY = RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("health"))
             .setLimit(1)
             .build();
+
+    private final ServerResources resources;
+    private final Replication replication;
+    private final StateMachine stateMachine;
+    private final Watchdog watchdog;
+    private final Metrics metrics;
+
+    MemberHealth(ServerResources resources, MemberCore core, Watchdog watchdog) {
+        this.resources = resources;
+        this.watchdog = watchdog;
+        replication = core.replication();
+        stateMachine = core.stateMachine();
+        metrics = resources.metrics;
+    }
 
     @Override
     public Set<Alarm> alarms() {
@@ -59,17 +63,17 @@ record MemberHealth(
 
     @Override
     public boolean needsAudit() {
-        return config.audit().sync();
+        return resources.config.audit().sync();
     }
 
     @Override
     public boolean isAuditBlocked() {
-        return audit.isBlocked();
+        return resources.audit.isBlocked();
     }
 
     @Override
     public boolean isReplica() {
-        return config.replica();
+        return resources.config.replica();
     }
 
     @Override
@@ -101,7 +105,7 @@ record MemberHealth(
     /** Not on the event loop, because a read may have to wait for the disk. */
     private void readLater(CompletableFuture<RangeResult> done) {
         try {
-            probes.execute(() -> readKey(done));
+            resources.pools.probes.execute(() -> readKey(done));
         } catch (RejectedExecutionException e) {
             done.completeExceptionally(EtcdError.TOO_MANY_REQUESTS.asException());
         }

@@ -2,7 +2,6 @@ package dev.cairn.server;
 
 import dev.cairn.cluster.peer.LeaseForwarding;
 import dev.cairn.cluster.peer.PeerHandlers;
-import dev.cairn.cluster.peer.PeerRepairs;
 import dev.cairn.member.Leases;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
@@ -20,8 +19,7 @@ import java.util.List;
 final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
-    static HttpHandler of(
-            MemberCore core, Promotion promotion, PeerRepairs repairs, WorkerPools pools, List<Extension> extensions) {
+    static HttpHandler of(ServerResources resources, MemberCore core, Promotion promotion, List<Extension> extensions) {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();
@@ -32,12 +30,12 @@ final class PeerPortHandlers {
                 reads,
                 leases.renewals(),
                 replication.requestTimeout(),
-                pools.readers,
+                resources.pools.readers,
                 core.stateMachine().store().responseMemory());
-        Router router = new PeerHandlers(cluster, hashes, reads, promotion, pools.fullScans)
+        Router router = new PeerHandlers(cluster, hashes, reads, promotion, resources.pools.fullScans)
                 .router(forwarding, () -> versions(cluster));
         extensions.forEach(extension -> extension.addPeerRoutes(router));
-        repairs.addTo(router, core.replacements());
+        resources.peers.repairs().addTo(router, core.replacements());
         return router;
     }
 

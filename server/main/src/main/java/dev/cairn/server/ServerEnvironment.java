@@ -1,11 +1,8 @@
 package dev.cairn.server;
 
-import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.backup.schedule.Timelines;
 import dev.cairn.cluster.peer.PeerHashClient;
-import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.SnapshotExchange;
-import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.MemberLimits;
 import dev.cairn.member.RecoveredState;
@@ -13,7 +10,6 @@ import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.identity.DirectoryGuard;
-import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -32,61 +28,48 @@ import org.jspecify.annotations.Nullable;
 /**
  * The environment of a core that runs on real threads. Thread-safe.
  *
- * @param timelines null without scheduled backups
  * @param copyRefusal returns why the store must not be copied to a repaired member now, or null
  */
-record ServerEnvironment(
-        ServerConfig config,
-        MemberHost host,
-        RecoveredState state,
-        DirectoryIdFile idFile,
-        PeerLinks peers,
-        MemberThreads member,
-        Executor storeWork,
-        IncomingSnapshots receivedStores,
-        AuditLog auditLog,
-        @Nullable Timelines timelines,
-        Supplier<@Nullable String> copyRefusal,
-        Runnable onRemoved)
+record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> copyRefusal)
         implements MemberEnvironment {
     @Override
     public void wakeRaft() {
-        member.wakeRaft.run();
+        resources.threads.wakeRaft.run();
     }
 
     @Override
     public void runRaft() {
-        member.loops.runRaft();
+        resources.threads.loops.runRaft();
     }
 
     @Override
     public void wakeLog() {
-        member.loops.wakeLog();
+        resources.threads.loops.wakeLog();
     }
 
     @Override
     public void wakeLogReader() {
-        member.scrub.wake();
+        resources.threads.scrub.wake();
     }
 
     @Override
     public void wakeApply() {
-        member.loops.wakeApply();
+        resources.threads.loops.wakeApply();
     }
 
     @Override
     public void wakeWatch() {
-        member.watch.wake();
+        resources.threads.watch.wake();
     }
 
     @Override
     public void wakeHouse() {
-        member.house.wake();
+        resources.threads.house.wake();
     }
 
     @Override
     public MemberLimits limits() {
-        return MemberLimits.of(config);
+        return MemberLimits.of(resources.config);
     }
 
     @Override
@@ -96,22 +79,22 @@ record ServerEnvironment(
 
     @Override
     public long randomBelow(long bound) {
-        return host.randomBelow().applyAsLong(bound);
+        return resources.host.randomBelow().applyAsLong(bound);
     }
 
     @Override
     public long skippedNanos() {
-        return host.skippedNanos().getAsLong();
+        return resources.host.skippedNanos().getAsLong();
     }
 
     @Override
     public void leaderChanged() {
-        host.onLeader().run();
+        resources.host.onLeader().run();
     }
 
     @Override
     public ThreadOwner threads() {
-        return host.loops().threads();
+        return resources.threadOwner;
     }
 
     @Override
@@ -121,28 +104,45 @@ record ServerEnvironment(
 
     @Override
     public Executor readExecutor() {
-        return host.loops().hereOrAny();
+        return resources.host.loops().hereOrAny();
+    }
+
+    @Override
+    public Executor storeWork() {
+        return resources.pools.storeWork;
+    }
+
+    @Override
+    public IncomingSnapshots receivedStores() {
+        return resources.incoming;
     }
 
     @Override
     public Peers connect(Cluster cluster, RaftInbox inbox) {
-        var outgoing = new OutgoingSnapshots(state.identity(), state.store(), storeWork, inbox::snapshotLost);
-        return peers.connect(
+        RecoveredState state = resources.state();
+        var outgoing = new OutgoingSnapshots(state.identity(), state.store(), storeWork(), inbox::snapshotLost);
+        return resources.peers.connect(
                 cluster,
                 inbox,
-                new SnapshotExchange(outgoing, receivedStores),
+                new SnapshotExchange(outgoing, receivedStores()),
                 state.store().quotas(),
-                new DirectoryGuard(config, idFile, cluster::view, inbox, this::wakeHouse, Runnable::run));
+                new DirectoryGuard(
+                        resources.config,
+                        resources.directoryIds,
+                        cluster::view,
+                        inbox,
+                        this::wakeHouse,
+                        Runnable::run));
     }
 
     @Override
     public VersionMonitor.MemberVersions versions() {
-        return peers.versions(state.identity().memberId());
+        return resources.peers.versions(resources.state().identity().memberId());
     }
 
     @Override
     public ApplyLoop.EntryListener onApplied(ApplyLoop.EntryListener core) {
-        Timelines followed = timelines;
+        Timelines followed = resources.timelines;
         if (followed == null) {
             return core;
         }
@@ -155,41 +155,41 @@ record ServerEnvironment(
 
     @Override
     public void leaseExpired(Revocation ended) {
-        auditLog.leaseExpired(ended);
+        resources.audit.leaseExpired(ended);
     }
 
     @Override
     public void leaseEnded(String user, Revocation ended) {
-        auditLog.leaseEnded(user, ended);
+        resources.audit.leaseEnded(user, ended);
     }
 
     @Override
     public PeerHashes hashes(Cluster cluster, Duration timeout, Predicate<Member> asked) {
-        return new PeerHashClient(cluster, peers.client(), timeout, asked);
+        return new PeerHashClient(cluster, resources.peers.client(), timeout, asked);
     }
 
     @Override
     public @Nullable String replacementRefusal() {
-        return auditLog.isBlocked() ? "the peer cannot write its audit" : copyRefusal.get();
+        return resources.audit.isBlocked() ? "the peer cannot write its audit" : copyRefusal.get();
     }
 
     @Override
     public String directoryIds() {
-        return peers.directories().introduction();
+        return resources.peers.directories().introduction();
     }
 
     @Override
     public void leadsTo(String url, String process, Consumer<Boolean> reply) {
-        peers.repairs().leadsTo(url, process, reply);
+        resources.peers.repairs().leadsTo(url, process, reply);
     }
 
     @Override
     public void audit(String call, String subject, String outcome) {
-        auditLog.administered(call, subject, outcome);
+        resources.audit.administered(call, subject, outcome);
     }
 
     @Override
     public void removed() {
-        onRemoved.run();
+        resources.removed.complete(null);
     }
 }

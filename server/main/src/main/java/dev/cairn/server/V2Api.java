@@ -2,28 +2,20 @@ package dev.cairn.server;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import dev.cairn.admin.audit.AuditLog;
-import dev.cairn.cluster.peer.PeerLinks;
-import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
-import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.MemberStatus;
-import dev.cairn.member.api.Proposer;
 import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.FairReads;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.Caller;
-import dev.cairn.rpc.CallerProposer;
-import dev.cairn.rpc.TracedProposer;
 import dev.cairn.rpc.concurrency.LocalCalls;
 import dev.cairn.rpc.concurrency.MemberCalls;
 import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.telemetry.tracing.Tracing;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.Router;
 import dev.cairn.v2.Clocks;
@@ -64,38 +56,28 @@ final class V2Api implements Extension {
     private final Requesters requesters;
     private final ExpiredDirectorySweeper sweeper;
 
-    V2Api(
-            ServerConfig config,
-            MemberCore core,
-            ClientServices v3,
-            AdminHandlers.Users users,
-            PeerLinks peers,
-            Metrics metrics,
-            Tracing tracing,
-            FairReads readers,
-            AuditLog audit,
-            MemberHost host) {
-        this.audit = audit;
-        this.readers = readers;
+    V2Api(ServerResources resources, MemberCore core, ClientServices v3, AdminHandlers.Users users) {
+        audit = resources.audit;
+        readers = resources.pools.readers;
+        Metrics metrics = resources.metrics;
         Replication replication = core.replication();
         status = replication.status();
         keys = core.stateMachine().store();
         requesters = users.requesters();
-        Clocks clocks = new SystemClocks(host.skippedNanos());
+        Clocks clocks = new SystemClocks(resources.host.skippedNanos());
         var counters = new StoreCounters(
                 metrics.server.leaseExpiredTotal::value, () -> (long) metrics.mvcc.watcherTotal.value());
         admin = new AdminHandlers(
                 replication.cluster(),
                 replication.status(),
                 v3.reconfiguration(),
-                new AdminHandlers.Statistics(config.name(), peers.traffic(), counters),
+                new AdminHandlers.Statistics(resources.config.name(), resources.peers.traffic(), counters),
                 users,
                 replication.reads(),
                 core.accessControl().withinMemory(replication.internalProposer()),
                 Clock.systemDefaultZone());
-        Access asRoot = core.accessControl().rootAccess();
-        Proposer proposer = TracedProposer.of(tracing, new CallerProposer(replication.internalProposer(), asRoot));
-        StoreServices store = StoreServices.of(config, core, peers, metrics, readers, asRoot, proposer);
+        StoreServices store =
+                StoreServices.of(resources, core, core.accessControl().rootAccess());
         services = new LocalCalls.Services(List.of(store.kv(), store.watch(), store.lease()), v3.renewals());
         pages = new KeyHandlers(
                 Long.toHexString(replication.cluster().identity().clusterId()),
