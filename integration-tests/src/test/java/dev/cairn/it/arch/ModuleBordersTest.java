@@ -72,7 +72,9 @@ class ModuleBordersTest {
                     .map(module -> "dev.cairn." + module)
                     .toList());
 
-    private static final DescribedPredicate<JavaClass> JSPECIFY = resideInAnyPackage("org.jspecify..");
+    /** The annotations for the static checks, which no code needs at run time. */
+    private static final DescribedPredicate<JavaClass> ANNOTATIONS =
+            resideInAnyPackage("org.jspecify..", "com.google.errorprone.annotations..");
 
     private static Map<String, Set<String>> allowed() {
         Map<String, Set<String>> allowed = new LinkedHashMap<>();
@@ -120,7 +122,7 @@ class ModuleBordersTest {
                         .or(equivalentTo(ByteString.class))
                         .or(equivalentTo(ByteString.Output.class))
                         .or(resideInAnyPackage("java.lang.runtime"))
-                        .or(JSPECIFY))
+                        .or(ANNOTATIONS))
                 .because("the same inputs must give the same outputs, in the simulator as in production")
                 .check(CLASSES);
         noClasses()
@@ -263,7 +265,7 @@ class ModuleBordersTest {
                                 "com.google.protobuf",
                                 "org.slf4j..",
                                 "java..")
-                        .or(JSPECIFY)
+                        .or(ANNOTATIONS)
                         .or(DescribedPredicate.describe(
                                 "primitive arrays",
                                 type -> type.isArray()
@@ -302,7 +304,7 @@ class ModuleBordersTest {
                                 "java.nio.charset",
                                 "java.time..",
                                 "java.util..")
-                        .or(JSPECIFY)
+                        .or(ANNOTATIONS)
                         .or(DescribedPredicate.describe("arrays", JavaClass::isArray))
                         .or(DescribedPredicate.describe("primitives", JavaClass::isPrimitive)))
                 .because("its store may be anything that speaks v3, a fake one in tests")
@@ -330,7 +332,7 @@ class ModuleBordersTest {
                 .resideInAPackage("dev.cairn.bbolt..")
                 .should()
                 .onlyDependOnClassesThat(
-                        resideInAnyPackage("dev.cairn.bbolt..", "java..").or(JSPECIFY))
+                        resideInAnyPackage("dev.cairn.bbolt..", "java..").or(ANNOTATIONS))
                 .because("who wants to read etcd's files needs nothing else of Cairn")
                 .check(CLASSES);
     }
@@ -347,7 +349,7 @@ class ModuleBordersTest {
                                 "dev.cairn.gotext",
                                 "java..",
                                 "com.sun.net.httpserver")
-                        .or(JSPECIFY)
+                        .or(ANNOTATIONS)
                         .or(DescribedPredicate.describe(
                                 "primitive arrays",
                                 type -> type.isArray()
@@ -364,7 +366,7 @@ class ModuleBordersTest {
                 .resideInAnyPackage("dev.cairn.files..", "dev.cairn.threads..")
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage("dev.cairn.files..", "dev.cairn.threads..", "java..")
-                        .or(JSPECIFY))
+                        .or(ANNOTATIONS))
                 .because("log, store and server use them and have nothing else in common")
                 .check(CLASSES);
     }
