@@ -11,4 +11,12 @@
   </parent>
 
   <artifactId>cairn-virtual</artifactId>
+
+  <dependencies>
+    <dependency>
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <scope>provided</scope>
+    </dependency>
+  </dependencies>
 </project>

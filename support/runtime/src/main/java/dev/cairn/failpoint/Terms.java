@@ -1,5 +1,6 @@
 package dev.cairn.failpoint;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,8 @@ final class Terms {
 
     private final String text;
     private final List<Term> chain;
+
+    @GuardedBy("this")
     private long passes;
 
     Terms(String text, List<Term> chain) {

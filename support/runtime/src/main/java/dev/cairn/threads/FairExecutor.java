@@ -1,5 +1,6 @@
 package dev.cairn.threads;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -19,9 +20,11 @@ public final class FairExecutor {
 
     private final Executor pool;
 
-    /** The clients with waiting tasks, the next one first. Guarded by this. */
+    /** The clients with waiting tasks, the next one first. */
+    @GuardedBy("this")
     private final Map<@Nullable Object, Queue<Runnable>> waiting = new LinkedHashMap<>();
 
+    @GuardedBy("this")
     private int count;
 
     /** @param pool gets one task for each task here, so its queue bounds their number; it must not run them at once */

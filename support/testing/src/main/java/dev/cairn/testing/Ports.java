@@ -1,5 +1,6 @@
 package dev.cairn.testing;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -29,8 +30,13 @@ public final class Ports {
     /** The blocks end at port 20,000, where etcd's own acceptance tests start. */
     private static final int BLOCKS = 20;
 
+    @GuardedBy("Ports.class")
     private static @Nullable FileLock claim;
+
+    @GuardedBy("Ports.class")
     private static int first;
+
+    @GuardedBy("Ports.class")
     private static int given;
 
     private Ports() {}
@@ -53,6 +59,7 @@ public final class Ports {
         throw new IllegalStateException("all ports from " + first + " to " + (first + BLOCK - 1) + " are in use");
     }
 
+    @GuardedBy("Ports.class")
     private static FileLock claim() {
         for (int block = 0; block < BLOCKS; block++) {
             FileLock lock =

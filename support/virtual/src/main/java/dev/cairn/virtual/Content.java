@@ -1,5 +1,6 @@
 package dev.cairn.virtual;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
@@ -9,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 final class Content {
     private static final int PAGE = 4096;
 
+    @GuardedBy("this")
     private final TreeMap<Long, byte[]> pages = new TreeMap<>();
+
+    @GuardedBy("this")
     private long size;
 
     Content() {}
@@ -41,6 +45,7 @@ final class Content {
         size = Math.max(size, at + length);
     }
 
+    @GuardedBy("this")
     private void zero(long page, int offset, int count) {
         if (count == PAGE) {
             pages.remove(page);
