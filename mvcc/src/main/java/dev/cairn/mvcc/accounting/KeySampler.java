@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.accounting;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -59,8 +60,11 @@ public final class KeySampler {
 
     private final Object lock = new Object();
 
-    // Written under the lock. The last interval is the current one.
+    /** The last interval is the current one. */
+    @GuardedBy("lock")
     private final Deque<Interval> intervals = new ArrayDeque<>();
+
+    /** Written under the lock. */
     private volatile long weight = 1;
 
     KeySampler() {

@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.backend;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,7 +25,11 @@ public final class MemoryBackend implements Backend {
     private volatile Disk disk;
     private volatile Committed committed;
     private volatile boolean closed;
+
+    @GuardedBy("this")
     private int readers;
+
+    @GuardedBy("this")
     private boolean writing;
 
     private MemoryBackend(Disk disk, List<TableRef> tables) {

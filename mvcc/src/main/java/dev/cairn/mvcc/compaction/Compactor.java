@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.compaction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.mvcc.Revision;
@@ -77,9 +78,13 @@ public final class Compactor {
 
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final Deque<Request> waiting = new ArrayDeque<>();
+
+    @GuardedBy("lock")
     private final List<Waiter> waiters = new ArrayList<>();
+
+    @GuardedBy("lock")
     private long finished;
 
     // Guarded by the flusher's lock.
@@ -168,7 +173,8 @@ public final class Compactor {
         cache = new HashCache(batchMax, state.limits());
     }
 
-    /** Removes the waiters whose compaction is finished, and returns their callbacks. The caller has the lock. */
+    /** Removes the waiters whose compaction is finished, and returns their callbacks. */
+    @GuardedBy("lock")
     private List<Runnable> dueWaiters(long revision) {
         List<Runnable> due = new ArrayList<>();
         waiters.removeIf(waiter -> {

@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.compaction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -13,6 +14,8 @@ public final class KvHashes {
     private static final int KEPT_MAX = 10;
 
     private final Object lock = new Object();
+
+    @GuardedBy("lock")
     private final Deque<Stored> newestLast = new ArrayDeque<>();
 
     public record Stored(long revision, long compacted, int hash) {}

@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.overlay;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.format.Version;
@@ -71,8 +72,10 @@ public final class Overlay {
     // Written under the lock. Without the lock, a thread may only check whether it is itself the owner.
     private volatile @Nullable Thread entryOwner;
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private boolean freezeWanted;
+
+    @GuardedBy("lock")
     private boolean closing;
 
     public Overlay(int changesPerChunk) {
@@ -198,6 +201,7 @@ public final class Overlay {
         }
     }
 
+    @GuardedBy("lock")
     private void freezeNow() {
         if (!view.active().isEmpty()) {
             view = new View(new OverlayGeneration(changesPerChunk), view.active());

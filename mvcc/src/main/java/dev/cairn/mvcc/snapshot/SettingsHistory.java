@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.snapshot;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
@@ -37,11 +38,19 @@ public final class SettingsHistory {
     /** The changes of the current entry. Confined to the apply loop. */
     private final List<Change> pending = new ArrayList<>();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Map<Key, ByteString> oldest = new HashMap<>();
+
+    @GuardedBy("this")
     private final Deque<Entry> entries = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private long bytes;
+
+    @GuardedBy("this")
     private long oldestRevision;
+
+    @GuardedBy("this")
     private long oldestIndex;
 
     /** Forgets all changes, and begins with the content of these tables. */
@@ -49,13 +58,15 @@ public final class SettingsHistory {
         entries.clear();
         bytes = 0;
         oldest.clear();
+        Map<Key, ByteString> found = new HashMap<>();
         for (Table table : Settings.TABLES) {
             tables.forEach(table, (key, value) -> {
                 if (Settings.includes(table, key)) {
-                    oldest.put(new Key(table, key), value);
+                    found.put(new Key(table, key), value);
                 }
             });
         }
+        oldest.putAll(found);
         oldestRevision = revision;
         oldestIndex = index;
     }

@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.view;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -23,6 +24,8 @@ public final class CompactionPins {
     public static final long IDLE_MAX_NANOS = 60_000_000_000L;
 
     private final long ageMaxNanos;
+
+    @GuardedBy("pins")
     private final Set<Pin> pins = new LinkedHashSet<>();
 
     public CompactionPins(long ageMaxNanos) {

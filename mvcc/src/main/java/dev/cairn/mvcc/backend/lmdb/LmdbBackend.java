@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.backend.lmdb;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
 import dev.cairn.files.DiskReserve;
@@ -353,6 +354,8 @@ public final class LmdbBackend implements Backend {
         private final LmdbEnvironment environment;
         private final RetiredFile file;
         private final Object lock = new Object();
+
+        @GuardedBy("lock")
         private boolean released;
 
         Replaced(LmdbEnvironment environment, RetiredFile file) {
