@@ -1,5 +1,6 @@
 package dev.cairn.lease;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Queue;
@@ -34,10 +35,11 @@ final class AttachmentProgress {
 
     private final Object lock = new Object();
 
-    /** Guarded by the lock; callbacks are called without it. */
+    /** The callbacks are called without the lock. */
+    @GuardedBy("lock")
     private final Queue<Consumer<Boolean>> waiting = new ArrayDeque<>();
 
-    /** Guarded by the lock. */
+    @GuardedBy("lock")
     private boolean stopped;
 
     AttachmentProgress(int waitingMax) {

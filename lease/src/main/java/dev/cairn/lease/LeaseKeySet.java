@@ -1,5 +1,6 @@
 package dev.cairn.lease;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.LeasedKey;
@@ -20,17 +21,26 @@ final class LeaseKeySet {
 
     private final LeaseLimits limits;
     private final Object lock = new Object();
+
+    @GuardedBy("lock")
     private final Set<ByteString> direct = new HashSet<>(4);
 
     /** Null while it would be empty. */
+    @GuardedBy("lock")
     private @Nullable RevisionSet revisions;
 
     // The total length of the keys of each kind.
+    @GuardedBy("lock")
     private long directBytes;
+
+    @GuardedBy("lock")
     private long storedBytes;
 
     // Of the prefixes of all keys that were ever added.
+    @GuardedBy("lock")
     private ByteString lowest;
+
+    @GuardedBy("lock")
     private ByteString highest;
 
     /** The content at one moment, in no particular order. */
@@ -95,6 +105,7 @@ final class LeaseKeySet {
         }
     }
 
+    @GuardedBy("lock")
     private boolean removeRevision(LeasedKey removed) {
         if (revisions == null || !revisions.remove(removed.revision())) {
             return false;

@@ -1,5 +1,6 @@
 package dev.cairn.lease;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.mvcc.KeyRange;
@@ -133,7 +134,8 @@ public final class Lessor implements LeaseAttachments {
      */
     private volatile @Nullable ExpiryWheel wheel;
 
-    /** The time of the last promotion plus its extension. Guarded by the lock. */
+    /** The time of the last promotion plus its extension. */
+    @GuardedBy("lock")
     private long extendedToNanos;
 
     private BooleanSupplier leads = () -> true;
@@ -762,13 +764,15 @@ public final class Lessor implements LeaseAttachments {
         wheel.file(lease, ExpiryWheel.tickNotBefore(Math.min(lease.expiry(), lease.checkpointAtNanos)));
     }
 
-    /** Plans the next checkpoint if the lease has longer to live than the checkpoint interval. Lock held. */
+    /** Plans the next checkpoint if the lease has longer to live than the checkpoint interval. */
+    @GuardedBy("lock")
     private void planCheckpoint(Lease lease, long now) {
         long interval = options.checkpointIntervalSeconds();
         lease.checkpointAtNanos = interval > 0 && lease.secondsToLive() > interval ? later(now, interval) : Lease.NEVER;
     }
 
-    /** Removes every lease from the wheel. Lock held. */
+    /** Removes every lease from the wheel. */
+    @GuardedBy("lock")
     private void unfile() {
         ExpiryWheel old = wheel;
         if (old != null) {
