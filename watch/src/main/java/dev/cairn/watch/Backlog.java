@@ -1,5 +1,6 @@
 package dev.cairn.watch;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.mvcc.HeldHistory;
 import dev.cairn.watch.Watcher.State;
 import java.util.ArrayDeque;
@@ -117,42 +118,58 @@ final class Backlog {
     private final Object lock = new Object();
 
     /** Watchers that have something to send, in FIFO order. At most one entry for each watcher. */
+    @GuardedBy("lock")
     private final ArrayDeque<Watcher> queue = new ArrayDeque<>();
 
     /** LAGGING watchers that wait for room. At most one entry for each watcher. */
+    @GuardedBy("lock")
     private final ArrayDeque<Watcher> parked = new ArrayDeque<>();
 
     /** Watchers that got events of the revision that is being published. At most one entry for each watcher. */
+    @GuardedBy("lock")
     private final ArrayDeque<Watcher> fresh = new ArrayDeque<>();
 
+    @GuardedBy("lock")
     private @Nullable Slot lastSlot;
+
+    @GuardedBy("lock")
     private long chargedBytes;
 
     /** The part of the charged bytes that was reported to the hub. */
+    @GuardedBy("lock")
     private long reportedBytes;
 
+    @GuardedBy("lock")
     private long references;
 
     /** How many parked watchers the next {@link #unpark} may resume. At most their number. */
+    @GuardedBy("lock")
     private int resumeCredit;
 
     /** A watcher became LIVE, possibly with nothing to send, so the next drain must resume a parked one. */
+    @GuardedBy("lock")
     private boolean resumeDue;
 
     /** This stream's part of the overdraft of {@link CatchUp}. While it is not 0, a drain is due. */
+    @GuardedBy("lock")
     private long overdrawnBytes;
 
     /** A drain was submitted to the executor and has not started. */
+    @GuardedBy("lock")
     private boolean scheduled;
 
     /** The transport was not ready at the last check; it will call back when it is. */
+    @GuardedBy("lock")
     private boolean blocked;
 
     /** The stream waits to send a progress response until its watchers are in sync. */
+    @GuardedBy("lock")
     private boolean awaitsProgress;
 
+    @GuardedBy("lock")
     private long fence = NO_FENCE;
 
+    @GuardedBy("lock")
     private boolean closed;
 
     /**
@@ -641,9 +658,8 @@ final class Backlog {
         }
     }
 
-    // Called with the lock held.
-
     /** Moves the watcher to a state other than LAGGING. */
+    @GuardedBy("lock")
     private void moveTo(State state, Watcher watcher) {
         if (watcher.state == State.LAGGING) {
             counters.slowWatchers.decrementAndGet();
@@ -655,6 +671,7 @@ final class Backlog {
         watcher.state = state;
     }
 
+    @GuardedBy("lock")
     private void dropPending(Watcher watcher) {
         ArrayDeque<Slot> pending = watcher.pending;
         for (; pending != null && !pending.isEmpty(); pending.removeFirst()) {
@@ -672,6 +689,7 @@ final class Backlog {
      * Appends the event. If there is no room, removes the watcher's other events of the same revision and returns
      * false.
      */
+    @GuardedBy("lock")
     private boolean append(Watcher watcher, SharedEvent event) {
         long revision = event.revision();
         if (watcher.tailRevision != revision) {
@@ -696,6 +714,7 @@ final class Backlog {
     }
 
     /** Appends an event of the watcher's tail revision, whether or not there is room. */
+    @GuardedBy("lock")
     private void add(Watcher watcher, SharedEvent event) {
         ArrayDeque<Slot> pending = watcher.pending;
         if (pending == null) {
@@ -716,6 +735,7 @@ final class Backlog {
         pending.addLast(slot);
     }
 
+    @GuardedBy("lock")
     private void releaseTail(Watcher watcher) {
         ArrayDeque<Slot> pending = watcher.pending;
         for (; pending != null && watcher.tailEvents > 0; watcher.tailEvents--) {
@@ -723,6 +743,7 @@ final class Backlog {
         }
     }
 
+    @GuardedBy("lock")
     private boolean isFullFor(Watcher watcher) {
         long budget = budgetBytes();
         long reserve = budget / RESERVED_FRACTION;
@@ -730,10 +751,12 @@ final class Backlog {
     }
 
     /** An event may exceed the budget, but not while memory is short and the client could not take it anyway. */
+    @GuardedBy("lock")
     private boolean wouldOverdraw(SharedEvent event) {
         return blocked && isHubFull() && chargedBytes + event.cost() > budgetBytes();
     }
 
+    @GuardedBy("lock")
     private void repay() {
         if (overdrawnBytes > 0) {
             overdraft.accept(-overdrawnBytes);
@@ -741,6 +764,7 @@ final class Backlog {
         }
     }
 
+    @GuardedBy("lock")
     private void release(Watcher watcher, Slot slot) {
         watcher.pendingBytes -= slot.event.cost();
         slot.references--;
@@ -752,6 +776,7 @@ final class Backlog {
         }
     }
 
+    @GuardedBy("lock")
     private void charge(long bytes) {
         chargedBytes += bytes;
         long change = chargedBytes - reportedBytes;
@@ -761,15 +786,18 @@ final class Backlog {
         }
     }
 
+    @GuardedBy("lock")
     private long budgetBytes() {
         long budget = options.streamBudgetBytes();
         return isHubFull() ? budget / GUARANTEED_FRACTION : budget;
     }
 
+    @GuardedBy("lock")
     private boolean isHubFull() {
         return counters.chargedBytes.get() > options.hubBudgetBytes();
     }
 
+    @GuardedBy("lock")
     private boolean copyComplete(Watcher watcher, List<SharedEvent> into) {
         ArrayDeque<Slot> pending = watcher.pending;
         if (pending == null) {
@@ -811,6 +839,7 @@ final class Backlog {
         return watcher.pending != null && !watcher.pending.isEmpty();
     }
 
+    @GuardedBy("lock")
     private void enqueue(Watcher watcher) {
         boolean hasWork = hasPending(watcher)
                 || watcher.progressDue
@@ -821,6 +850,7 @@ final class Backlog {
         }
     }
 
+    @GuardedBy("lock")
     private boolean schedule() {
         boolean isDue = !queue.isEmpty() || awaitsProgress || resumeDue || overdrawnBytes > 0;
         if (scheduled || blocked || closed || !isDue) {

@@ -1,5 +1,6 @@
 package dev.cairn.watch;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.HeldHistory;
 import dev.cairn.mvcc.KvException;
@@ -25,14 +26,18 @@ final class EventPublisher {
     private final BriefHolds briefHolds;
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final RangeIndex<Watcher> index = new RangeIndex<>();
+
+    @GuardedBy("lock")
     private final RecentEvents recent;
 
     /** Streams that promised progress at a revision that readers can see but that is not published yet. */
+    @GuardedBy("lock")
     private final List<Backlog> awaiting = new ArrayList<>();
 
     /** The watchers that are marked as touched; null unless a long revision is being written. */
+    @GuardedBy("lock")
     private @Nullable List<Watcher> touchedByLong;
 
     /** Written under the lock, after the revision's last event was appended to all backlogs. */
@@ -76,6 +81,7 @@ final class EventPublisher {
         touched.clear();
     }
 
+    @GuardedBy("lock")
     private void advanceTo(long revision) {
         published = revision;
         if (!awaiting.isEmpty()) {

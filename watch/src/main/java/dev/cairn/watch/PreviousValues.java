@@ -1,5 +1,6 @@
 package dev.cairn.watch;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.Revision;
@@ -20,7 +21,11 @@ final class PreviousValues {
     private final RevisionLog log;
     private final WatchLimits limits;
     private final Object lock = new Object();
+
+    @GuardedBy("lock")
     private final ArrayDeque<SharedEvent> kept = new ArrayDeque<>();
+
+    @GuardedBy("lock")
     private long keptBytes;
 
     PreviousValues(RevisionLog log, WatchLimits limits) {
