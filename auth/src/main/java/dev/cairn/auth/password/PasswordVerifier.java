@@ -1,5 +1,6 @@
 package dev.cairn.auth.password;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthException;
 import java.nio.ByteBuffer;
@@ -39,6 +40,7 @@ public final class PasswordVerifier {
      * A hash for unknown users. It has the same cost as the hashes of users, and no password that a client can send
      * matches it. Created by the first check for any user, so that it does not delay the start of the member.
      */
+    @GuardedBy("dummyHashLock")
     private @Nullable ByteString dummyHash;
 
     /** Held while the dummy hash is created; all checks wait for that. */
@@ -46,9 +48,12 @@ public final class PasswordVerifier {
 
     private final Object lock = new Object();
 
-    /** The correct passwords, oldest first. Guarded by the lock, like the auth revision at which they were checked. */
+    /** The correct passwords, oldest first. */
+    @GuardedBy("lock")
     private final Map<ByteString, Boolean> correct = new LinkedHashMap<>();
 
+    /** The auth revision at which the correct passwords were checked. */
+    @GuardedBy("lock")
     private long correctAtRevision;
 
     /**
