@@ -1,5 +1,6 @@
 package dev.cairn.rpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.lease.Renewal;
@@ -46,11 +47,11 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
 
     private final Object lock = new Object();
 
-    // Guarded by the lock.
-
     /** What remains to be done for each request without an answer. The first one is in progress. */
+    @GuardedBy("lock")
     private final Queue<Runnable> turns = new ArrayDeque<>();
 
+    @GuardedBy("lock")
     private boolean paused;
 
     /** The answers whose successors have not begun. Keeps a run of immediate answers from nesting. */

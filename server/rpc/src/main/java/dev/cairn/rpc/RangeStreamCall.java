@@ -1,5 +1,6 @@
 package dev.cairn.rpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.ResponseHeaders;
@@ -28,9 +29,17 @@ final class RangeStreamCall {
     private final ServerCallStreamObserver<EncodedRange> call;
     private final ResponseHeaders headers;
     private final long requestBytesMax;
+
+    @GuardedBy("lock")
     private @Nullable RangeReader reader;
+
+    @GuardedBy("lock")
     private BooleanSupplier stale = () -> false;
+
+    @GuardedBy("lock")
     private int chunkKeys;
+
+    @GuardedBy("lock")
     private boolean ended;
 
     RangeStreamCall(
@@ -95,6 +104,7 @@ final class RangeStreamCall {
         }
     }
 
+    @GuardedBy("lock")
     private void sendChunk(RangeReader source) throws KvException {
         FailPoint.BEFORE_RANGE_STREAM_CHUNK.hit();
         RangeResult piece = source.next(chunkKeys);

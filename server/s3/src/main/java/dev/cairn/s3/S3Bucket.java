@@ -1,5 +1,6 @@
 package dev.cairn.s3;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.backup.remote.Bucket;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +24,7 @@ final class S3Bucket implements Bucket {
     private final Supplier<S3Client> newClient;
     private final Object lock = new Object();
 
-    /** Guarded by the lock. */
+    @GuardedBy("lock")
     private @Nullable S3Client client;
 
     S3Bucket(String name, Supplier<S3Client> newClient) {

@@ -1,5 +1,6 @@
 package dev.cairn.admin.audit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.proto.cairnpb.Author;
 import java.util.ArrayDeque;
@@ -16,11 +17,14 @@ public final class RecentAudit {
 
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final Tail all = new Tail();
+
+    @GuardedBy("lock")
     private final Tail ofConsole = new Tail();
 
     /** A ring of authors, indexed by the revision modulo its length. Allocated at the first write. */
+    @GuardedBy("lock")
     private @Nullable Author @Nullable [] authors;
 
     private static final class Tail {

@@ -1,5 +1,6 @@
 package dev.cairn.admin.audit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.config.AuditSettings;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -27,7 +28,7 @@ final class RefusalLimit {
 
     private final Object lock = new Object();
 
-    /** Guarded by the lock. */
+    @GuardedBy("lock")
     private final Map<AuditRecord.Client, Credit> sources = new LinkedHashMap<>();
 
     /** Whether a refused call of the client gets a line. Otherwise it is counted. */

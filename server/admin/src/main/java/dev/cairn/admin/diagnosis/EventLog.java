@@ -1,5 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.member.membership.Member;
 import dev.cairn.proto.cairnpb.ClusterEvent;
 import dev.cairn.proto.cairnpb.ClusterEvent.Kind;
@@ -65,7 +66,8 @@ public final class EventLog {
 
     private final String self;
 
-    /** Guarded by itself. The oldest first. */
+    /** The oldest event is first. */
+    @GuardedBy("events")
     private final Deque<ClusterEvent> events = new ArrayDeque<>();
 
     // Confined to the thread that observes.

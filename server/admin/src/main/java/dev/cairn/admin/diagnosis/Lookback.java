@@ -1,5 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -8,7 +9,8 @@ import java.util.List;
 final class Lookback<T> {
     private final int steps;
 
-    /** Guarded by itself. Never empty. */
+    /** Never empty. */
+    @GuardedBy("values")
     private final Deque<T> values = new ArrayDeque<>();
 
     Lookback(int steps, T first) {

@@ -1,5 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.proto.cairnpb.Latency;
 import dev.cairn.proto.cairnpb.Sample;
 import dev.cairn.proto.cairnpb.TimelineRequest;
@@ -22,7 +23,7 @@ public final class Timeline {
     private final Metrics metrics;
     private final ClientTable clients;
 
-    /** Guarded by itself. */
+    @GuardedBy("samples")
     private final Deque<Sample> samples = new ArrayDeque<>();
 
     // Confined to the thread that observes.

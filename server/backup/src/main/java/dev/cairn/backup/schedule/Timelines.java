@@ -1,5 +1,6 @@
 package dev.cairn.backup.schedule;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.Position;
 import dev.cairn.mvcc.AppliedState;
@@ -34,13 +35,15 @@ public final class Timelines {
     private final MvccStore store;
     private final LongSupplier random;
 
-    /** Guarded by its own monitor, which is taken before that of {@link #byTerm}. */
+    /** Its monitor is taken before that of {@link #byTerm}. */
+    @GuardedBy("file")
     private final TimelineFile file;
 
-    /** Guarded by its own monitor, which is held only briefly. */
+    /** Its monitor is held only briefly. */
+    @GuardedBy("byTerm")
     private final NavigableMap<Long, Timeline> byTerm = new TreeMap<>();
 
-    /** Guarded by {@link #file}. */
+    @GuardedBy("file")
     private List<Timeline> written;
 
     /** The term of the last applied entry. It changes under the lock of {@link #byTerm}. */
@@ -70,7 +73,11 @@ public final class Timelines {
         written = file.read();
         // In a copy of a running member's directory, the file can be newer than the store. Drop the terms that the
         // store has not reached, so that the copy does not reuse the original's ID for its next term.
-        written.stream().filter(each -> each.term() <= term).forEach(each -> byTerm.put(each.term(), each));
+        for (Timeline each : written) {
+            if (each.term() <= term) {
+                byTerm.put(each.term(), each);
+            }
+        }
         byTerm.computeIfPresent(
                 term, (key, each) -> new Timeline(term, each.id(), new Position(lastIndex, lastRevision)));
     }
@@ -89,6 +96,7 @@ public final class Timelines {
         lastRevision = store.currentRevision();
     }
 
+    @GuardedBy("byTerm")
     private void extendCurrent() {
         Position last = new Position(lastIndex, lastRevision);
         byTerm.computeIfPresent(
@@ -170,6 +178,7 @@ public final class Timelines {
         }
     }
 
+    @GuardedBy("byTerm")
     private void add(Timeline timeline) {
         byTerm.put(timeline.term(), timeline);
         if (byTerm.size() > TIMELINES_MAX) {

@@ -1,5 +1,6 @@
 package dev.cairn.backup.schedule;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.member.thread.NanoClock;
 import java.time.Clock;
 import java.time.Duration;
@@ -14,10 +15,16 @@ final class UploadedState {
     private final Clock clock;
     private final NanoClock nanos;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private boolean known;
+
+    @GuardedBy("this")
     private long revision;
+
+    @GuardedBy("this")
     private long currentAtNanos;
+
+    @GuardedBy("this")
     private long startedNanos;
 
     UploadedState(Clock clock, NanoClock nanos) {

@@ -1,5 +1,6 @@
 package dev.cairn.cluster.peer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
@@ -114,9 +115,17 @@ public final class AppendTraffic {
     }
 
     private final Object lock = new Object();
+
+    @GuardedBy("lock")
     private final Direction sent = new Direction();
+
+    @GuardedBy("lock")
     private final Direction received = new Direction();
+
+    @GuardedBy("lock")
     private final Map<Long, Follower> followers = new HashMap<>();
+
+    @GuardedBy("lock")
     private long term;
 
     /** These messages are being sent. */
@@ -130,6 +139,7 @@ public final class AppendTraffic {
         }
     }
 
+    @GuardedBy("lock")
     private void sending(Message message, long nowNanos) {
         sent.add(new Sample(nowNanos, bytes(message)));
         if (message.term() != term) {

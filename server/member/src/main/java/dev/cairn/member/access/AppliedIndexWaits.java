@@ -1,5 +1,6 @@
 package dev.cairn.member.access;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.member.api.MemberStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,7 +25,8 @@ public final class AppliedIndexWaits {
     private final long timeoutNanos;
     private final Object lock = new Object();
 
-    /** Guarded by the lock; the smallest index first. */
+    /** The wait for the smallest index is first. */
+    @GuardedBy("lock")
     private final PriorityQueue<Wait> waiting = new PriorityQueue<>(Comparator.comparingLong(Wait::index));
 
     /** The smallest index that a call waits for. Written under the lock. */
@@ -89,6 +91,7 @@ public final class AppliedIndexWaits {
         return late.size();
     }
 
+    @GuardedBy("lock")
     private void publishLeast() {
         Wait next = waiting.peek();
         least = next == null ? Long.MAX_VALUE : next.index();

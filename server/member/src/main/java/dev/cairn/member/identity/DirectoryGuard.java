@@ -1,5 +1,6 @@
 package dev.cairn.member.identity;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.identity.DirectoryIdFile.Content;
 import dev.cairn.member.identity.GuardMachine.Event;
@@ -41,10 +42,11 @@ public final class DirectoryGuard implements Duty {
     private final Executor afterSync;
     private final GuardMachine machine;
 
-    /** Guards the changes of the state, {@link #logged}, and holding and releasing the inbox. */
+    /** Also guards the changes of the state, and holding and releasing the inbox. */
     private final Object lock = new Object();
 
     /** The rejected peers that have been logged, so that each is logged only once. */
+    @GuardedBy("lock")
     private final Set<Long> logged = new HashSet<>();
 
     private volatile State state;
@@ -129,6 +131,7 @@ public final class DirectoryGuard implements Duty {
         }
     }
 
+    @GuardedBy("lock")
     private void log(Verdict verdict, DirectoryIds theirs) {
         String message = switch (verdict) {
             case ADMITTED, IGNORED -> null;

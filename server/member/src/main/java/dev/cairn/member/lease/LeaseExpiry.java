@@ -1,5 +1,6 @@
 package dev.cairn.member.lease;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.MessageLite;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.LeaseLimits;
@@ -141,9 +142,16 @@ public final class LeaseExpiry implements ExpirySink {
 
     /** The revocations that were proposed together, and the pause after them. Thread-safe. */
     private final class Round {
+        @GuardedBy("this")
         private int entered;
+
+        @GuardedBy("this")
         private int inFlight;
+
+        @GuardedBy("this")
         private long begunNanos;
+
+        @GuardedBy("this")
         private long pauseEndNanos;
 
         Round(long nowNanos) {

@@ -1,5 +1,6 @@
 package dev.cairn.member.repair;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.membership.MemberIdentity;
@@ -29,8 +30,14 @@ public final class HashComparison {
     private final LongFunction<PeerHashes> voters;
     private final Executor executor;
     private final NanoClock clock;
+
+    @GuardedBy("this")
     private @Nullable Refusal difference = PENDING;
+
+    @GuardedBy("this")
     private long expiresNanos;
+
+    @GuardedBy("this")
     private boolean running;
 
     /** This member's hash in the last comparison, if that comparison reached no result; otherwise null. */

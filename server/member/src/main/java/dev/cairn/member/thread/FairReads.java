@@ -1,5 +1,6 @@
 package dev.cairn.member.thread;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.threads.ThreadOwner;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -55,7 +56,11 @@ public final class FairReads implements Executor, QueueView {
     private static final class Turns {
         private final ReentrantLock lock = new ReentrantLock();
         private final Condition oneEnded = lock.newCondition();
+
+        @GuardedBy("lock")
         private long asked;
+
+        @GuardedBy("lock")
         private long ended;
 
         void await() {
@@ -86,19 +91,28 @@ public final class FairReads implements Executor, QueueView {
     private final Turns turns = new Turns();
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final Map<Object, Lane> lanes = new HashMap<>();
 
     /** The lanes that may begin a read. */
+    @GuardedBy("lock")
     private final NavigableSet<Lane> ready = new TreeSet<>(
             Comparator.<Lane>comparingLong(lane -> lane.clockNanos).thenComparingLong(lane -> lane.number));
 
     /** The clock of the lane that began a read last. No lane that becomes ready is earlier. */
+    @GuardedBy("lock")
     private long nowNanos;
 
+    @GuardedBy("lock")
     private long lastNumber;
+
+    @GuardedBy("lock")
     private int queued;
+
+    @GuardedBy("lock")
     private int workers;
+
+    @GuardedBy("lock")
     private int idleLanes;
 
     public FairReads(ThreadOwner threads, NanoClock clock) {
@@ -157,6 +171,7 @@ public final class FairReads implements Executor, QueueView {
     }
 
     /** Makes a lane ready if it may begin a read. It must not be ready already. */
+    @GuardedBy("lock")
     private void offer(Lane lane) {
         if (!lane.waiting.isEmpty() && lane.inProgress < SHARE_MAX) {
             lane.clockNanos = Math.max(lane.clockNanos, nowNanos);

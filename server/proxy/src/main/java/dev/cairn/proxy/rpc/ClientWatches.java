@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -50,12 +51,19 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
 
     private final ReentrantLock lock = new ReentrantLock();
 
-    /** Guarded by the lock, like all fields below. */
+    @GuardedBy("lock")
     private final Deque<WatchResponse> waiting = new ArrayDeque<>();
 
+    @GuardedBy("lock")
     private final List<Watcher> lagging = new ArrayList<>();
+
+    @GuardedBy("lock")
     private long waitingBytes;
+
+    @GuardedBy("lock")
     private boolean sending;
+
+    @GuardedBy("lock")
     private boolean ended;
 
     ClientWatches(WatchHub hub, Kv kv, ServerCallStreamObserver<WatchResponse> call, Caller caller) {
@@ -254,6 +262,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         }
     }
 
+    @GuardedBy("lock")
     private void count(long bytes) {
         waitingBytes += bytes;
         hub.memory().queued.addAndGet(bytes);

@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -104,15 +105,17 @@ final class PassThroughService {
         }
     }
 
-    /**
-     * Runs on the event loop of the member's connection. Its flags are also used on the client's event loop and are
-     * guarded by its monitor.
-     */
+    /** Runs on the event loop of the member's connection. The client's event loop also uses its guarded flags. */
     private static final class ToClient extends ClientCall.Listener<byte[]> {
         private final ServerCall<byte[], byte[]> client;
         private final ClientCall<byte[], byte[]> member;
+
+        @GuardedBy("this")
         private boolean wantsRequest;
+
+        @GuardedBy("this")
         private boolean wantsResponse;
+
         private boolean headersSent;
 
         ToClient(ServerCall<byte[], byte[]> client, ClientCall<byte[], byte[]> member) {

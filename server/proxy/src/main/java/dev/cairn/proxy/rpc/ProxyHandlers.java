@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
@@ -39,6 +40,8 @@ final class ProxyHandlers {
     /** A health check whose result is shared by all requests that arrive while it runs. */
     private static final class Check {
         private final Supplier<CompletableFuture<String>> check;
+
+        @GuardedBy("this")
         private @Nullable CompletableFuture<String> running;
 
         Check(Supplier<CompletableFuture<String>> check) {

@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -80,18 +81,28 @@ final class RangeCache {
     }
 
     private final ReentrantLock lock = new ReentrantLock();
+
+    @GuardedBy("lock")
     private final LinkedHashMap<CacheKey, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
      * The entries of {@link #entries} that a write may change: single-key reads indexed by key, and range reads, which
      * are searched one by one.
      */
+    @GuardedBy("lock")
     private final NavigableMap<ByteString, Set<CacheKey>> singles =
             new TreeMap<>(ByteString.unsignedLexicographicalComparator());
 
+    @GuardedBy("lock")
     private final Set<CacheKey> ranges = new HashSet<>();
+
+    @GuardedBy("lock")
     private final Set<Pending> pending = new HashSet<>();
+
+    @GuardedBy("lock")
     private long bytes;
+
+    @GuardedBy("lock")
     private long compactedRevision;
 
     /** Returns true if the requested revision is known to be compacted. */
@@ -197,6 +208,7 @@ final class RangeCache {
         }
     }
 
+    @GuardedBy("lock")
     private void put(CacheKey cacheKey, RangeResponse response) {
         long size = (long) response.getSerializedSize()
                 + cacheKey.request().getSerializedSize()
@@ -222,6 +234,7 @@ final class RangeCache {
         }
     }
 
+    @GuardedBy("lock")
     private void remove(CacheKey cacheKey) {
         Entry entry = entries.remove(cacheKey);
         if (entry == null) {

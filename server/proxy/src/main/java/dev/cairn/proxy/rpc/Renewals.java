@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
@@ -26,6 +27,7 @@ final class Renewals {
     private final ReentrantLock lock = new ReentrantLock();
 
     /** For each lease with a renewal in flight, the requests that wait for the next one. */
+    @GuardedBy("lock")
     private final Map<Lease, List<Waiting>> inFlight = new HashMap<>();
 
     private record Lease(long id, String token) {}

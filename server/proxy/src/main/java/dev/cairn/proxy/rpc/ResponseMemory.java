@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.proto.EtcdError;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -39,8 +40,14 @@ final class ResponseMemory {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Budget budget;
+
+    @GuardedBy("lock")
     private long bytes;
+
+    @GuardedBy("lock")
     private long taken;
+
+    @GuardedBy("lock")
     private boolean ended;
 
     private ResponseMemory(Budget budget) {
@@ -68,6 +75,7 @@ final class ResponseMemory {
         }
     }
 
+    @GuardedBy("lock")
     private void giveBack() {
         budget.taken.addAndGet(-taken);
         taken = 0;

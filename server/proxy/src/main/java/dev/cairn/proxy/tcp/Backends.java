@@ -1,5 +1,6 @@
 package dev.cairn.proxy.tcp;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
@@ -16,6 +17,8 @@ public final class Backends {
 
     private final List<Backend> all;
     private final IntUnaryOperator belowBound;
+
+    @GuardedBy("this")
     private int turn;
 
     public Backends(List<Backend> all) {

@@ -1,5 +1,6 @@
 package dev.cairn.storage.install;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.UserTokens;
@@ -71,12 +72,14 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
 
     private final Executor removing;
 
-    /** By index; guarded by itself. */
+    /** By index. */
+    @GuardedBy("prepared")
     private final NavigableMap<Long, Prepared> prepared = new TreeMap<>();
 
     /** The smallest index in the map. Written while the map is locked. */
     private volatile long leastPrepared = Long.MAX_VALUE;
 
+    @GuardedBy("prepared")
     private boolean closed;
 
     private record Prepared(StoreReplacement store, Path directory) {
@@ -278,6 +281,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         return found.store();
     }
 
+    @GuardedBy("prepared")
     private void updateLeastPrepared() {
         leastPrepared = prepared.isEmpty() ? Long.MAX_VALUE : prepared.firstKey();
     }

@@ -1,6 +1,7 @@
 package dev.cairn.telemetry.logging;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.threads.ThreadPools;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,13 +26,19 @@ final class QueuedOutput implements LogOutput {
     private final Executor writer = ThreadPools.create("etcd-log-out", 1);
     private final Object lock = new Object();
 
-    // Guarded by the lock. A line stays in the queue until it is written. The writer runs while there are lines.
+    /** A line stays in the queue until it is written. The writer runs while there are lines. */
+    @GuardedBy("lock")
     private final ArrayDeque<Line> lines = new ArrayDeque<>();
-    private long bytes;
+
+    @GuardedBy("lock")
     private long dropped;
+
+    // The lock guards these two as well. The checker cannot see that the conditions of await() run under it.
+    private long bytes;
     private long written;
 
-    /** The line that a caller has waited for in vain. Others do not repeat that wait. Guarded by the lock. */
+    /** The line that a caller has waited for in vain. Others do not repeat that wait. */
+    @GuardedBy("lock")
     private long blockedAt = -1;
 
     /** @param onDropped receives the number of dropped lines, on the writer's thread */
@@ -73,7 +80,8 @@ final class QueuedOutput implements LogOutput {
         }
     }
 
-    /** Returns whether the condition holds. The lock is held. */
+    /** Returns whether the condition holds. */
+    @GuardedBy("lock")
     private boolean await(BooleanSupplier condition, long limitNanos) {
         long begun = System.nanoTime();
         try {

@@ -3,6 +3,7 @@ package dev.cairn.telemetry.logging;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -34,7 +35,8 @@ final class RecentWarnings extends UnsynchronizedAppenderBase<ILoggingEvent> {
         private String fields = "";
     }
 
-    /** Guarded by itself. The least recently logged first. */
+    /** The least recently logged message is first. */
+    @GuardedBy("byMessage")
     private final Map<String, Lines> byMessage = new LinkedHashMap<>(MESSAGES_MAX, 0.75f, true);
 
     @Override

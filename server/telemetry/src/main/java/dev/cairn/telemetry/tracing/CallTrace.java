@@ -1,5 +1,6 @@
 package dev.cairn.telemetry.tracing;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * the request. Here the span is created when the call ends, with the time at which the request arrived, because only
  * then it is known whether the request was accepted.
  *
- * <p>Thread-safe: all state is guarded by this object's monitor. Only spans are called while it is held.
+ * <p>Thread-safe. Only spans are called while this object's monitor is held.
  */
 public final class CallTrace {
     /** The trace of the call that the current thread is processing. */
@@ -45,19 +46,34 @@ public final class CallTrace {
     private final Instant begun = Instant.now();
     private final long begunNanos = System.nanoTime();
 
+    @GuardedBy("this")
     private @Nullable Object request;
+
+    @GuardedBy("this")
     private Instant requestedAt = Instant.EPOCH;
+
+    @GuardedBy("this")
     private long grantedLease;
+
+    @GuardedBy("this")
     private boolean wasProposed;
+
+    @GuardedBy("this")
     private boolean ended;
+
+    @GuardedBy("this")
     private final List<Mark> marks = new ArrayList<>();
 
     /**
      * The spans of watchers that are not created yet, in the order of their requests, and of running watchers by ID.
      */
+    @GuardedBy("this")
     private final Deque<Span> creating = new ArrayDeque<>();
 
+    @GuardedBy("this")
     private final Map<Long, Span> watching = new HashMap<>();
+
+    @GuardedBy("this")
     private @Nullable Span renewing;
 
     /** An event in the trace. */
@@ -107,6 +123,7 @@ public final class CallTrace {
         endRenewal();
     }
 
+    @GuardedBy("this")
     private void onWatchNotice(WatchResponse response) {
         if (response.getCreated()) {
             Span span = creating.poll();
@@ -122,6 +139,7 @@ public final class CallTrace {
         }
     }
 
+    @GuardedBy("this")
     private void endRenewal() {
         Span span = renewing;
         if (span != null) {

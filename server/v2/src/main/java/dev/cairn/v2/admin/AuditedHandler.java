@@ -1,5 +1,6 @@
 package dev.cairn.v2.admin;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
@@ -31,7 +32,8 @@ public final class AuditedHandler implements HttpHandler {
     private final AuditLog audit;
     private final Object lock = new Object();
 
-    /** When the latest logins were recorded, the oldest first. Guarded by the lock. */
+    /** When the latest logins were recorded, the oldest first. */
+    @GuardedBy("lock")
     private final Map<AuditRecord.Client, Long> logins = new LinkedHashMap<>();
 
     public AuditedHandler(HttpHandler pages, Requesters requesters, AuditLog audit) {
