@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.threads.ThreadOwner;
 import java.util.TreeMap;
 import java.util.concurrent.SynchronousQueue;
@@ -40,7 +41,8 @@ final class CallbackPool {
     private final ThreadPoolExecutor threads;
     private final ClientThread.Timer growth;
 
-    /** At most one for each asynchronous call, each watch and each new metric. Guarded by itself. */
+    /** At most one for each asynchronous call, each watch and each new metric. */
+    @GuardedBy("waiting")
     private final TreeMap<Due, Runnable> waiting = new TreeMap<>();
 
     private final AtomicInteger workers = new AtomicInteger();

@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,13 +21,20 @@ final class Handover<T> {
     private final Supplier<Request<T>> requests;
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final List<TrackedFuture<?>> stages = new ArrayList<>(List.of(future));
+
+    @GuardedBy("lock")
     private @Nullable CompletableFuture<T> attempt;
+
+    @GuardedBy("lock")
     private boolean left;
+
+    @GuardedBy("lock")
     private int attempts;
 
     /** Whether the future is complete, or about to be. */
+    @GuardedBy("lock")
     private boolean decided;
 
     private Handover(Supplier<Request<T>> requests) {
@@ -79,11 +87,13 @@ final class Handover<T> {
         }
     }
 
+    @GuardedBy("lock")
     private boolean isWanted() {
         dropCutOffStages();
         return !left || stages.stream().anyMatch(TrackedFuture::isAwaited);
     }
 
+    @GuardedBy("lock")
     private void dropCutOffStages() {
         left |= stages.removeIf(TrackedFuture::isCutOff);
     }

@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Lock;
@@ -52,7 +53,11 @@ final class LockScope {
     /** Interrupts the thread that has created it, but only while the work runs. Thread-safe. */
     private static final class Interrupter {
         private final Thread worker = Thread.currentThread();
+
+        @GuardedBy("this")
         private boolean stopped;
+
+        @GuardedBy("this")
         private boolean interrupted;
 
         synchronized void interrupt() {

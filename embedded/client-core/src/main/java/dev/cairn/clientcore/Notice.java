@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -17,9 +18,13 @@ public final class Notice<T> {
     private final CallbackPool callbacks;
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final Deque<CompletableFuture<T>> futures = new ArrayDeque<>(1);
+
+    @GuardedBy("lock")
     private int sweepAt = 1;
+
+    @GuardedBy("lock")
     private @Nullable Consumer<CompletableFuture<T>> outcome;
 
     public Notice(Connection connection) {

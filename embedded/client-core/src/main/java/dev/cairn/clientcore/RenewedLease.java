@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.client.Lease;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import java.time.Duration;
@@ -47,10 +48,17 @@ final class RenewedLease implements Lease, Activity {
 
     private final Object lock = new Object();
 
-    // Guarded by the lock, so that a holder who has seen the end never gets the lease back.
+    // The lock ensures that a holder who has seen the end never gets the lease back.
+    @GuardedBy("lock")
     private State state = State.HELD;
+
+    @GuardedBy("lock")
     private long confirmedNanos;
+
+    @GuardedBy("lock")
     private long givenUpNanos;
+
+    @GuardedBy("lock")
     private @Nullable Thread givenUpBy;
 
     private RenewedLease(Caller caller, LeaseGrantResponse granted, long sentNanos) {
@@ -75,7 +83,11 @@ final class RenewedLease implements Lease, Activity {
 
     @Override
     public void start() {
-        renewal.setAt(confirmedNanos + ttlNanos / RENEWALS_PER_TTL);
+        long firstRenewalNanos;
+        synchronized (lock) {
+            firstRenewalNanos = confirmedNanos + ttlNanos / RENEWALS_PER_TTL;
+        }
+        renewal.setAt(firstRenewalNanos);
         watchDeadline();
     }
 

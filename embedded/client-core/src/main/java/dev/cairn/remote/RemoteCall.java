@@ -1,5 +1,6 @@
 package dev.cairn.remote;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.MessageLite;
 import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.clientcore.port.Reply;
@@ -45,8 +46,11 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
     /** Whether a response has been asked for and has not come. */
     private final AtomicBoolean demanded = new AtomicBoolean(true);
 
-    // Guarded by this, as all uses of the call are.
+    // The monitor also guards all uses of the call.
+    @GuardedBy("this")
     private boolean started;
+
+    @GuardedBy("this")
     private boolean ended;
 
     /** @param repeatable whether the request does no harm if it runs twice */

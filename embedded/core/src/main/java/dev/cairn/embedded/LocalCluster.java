@@ -1,5 +1,6 @@
 package dev.cairn.embedded;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.clientcore.Connection;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.config.EtcdUrl;
@@ -51,6 +52,8 @@ final class LocalCluster {
     private final Object lock = new Object();
     private final CallFaults callFaults = new CallFaults();
     private final Connection connection;
+
+    @GuardedBy("lock")
     private boolean closed;
 
     /** Set before the lock is taken for closing. It ends the wait of the lock's holder. */
@@ -203,6 +206,7 @@ final class LocalCluster {
         }
     }
 
+    @GuardedBy("lock")
     private void checkOpen() {
         if (closed) {
             throw new IllegalStateException("this EmbeddedEtcd is closed");

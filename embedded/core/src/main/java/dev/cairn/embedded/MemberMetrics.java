@@ -1,5 +1,6 @@
 package dev.cairn.embedded;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.metrics.SeriesView;
 import java.util.ArrayList;
@@ -23,8 +24,10 @@ final class MemberMetrics {
     private final Executor announcer;
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final Map<List<Object>, Metric> byNameAndLabels = new LinkedHashMap<>();
+
+    @GuardedBy("lock")
     private final List<Subscription> subscriptions = new ArrayList<>();
 
     /** @param announcer calls the listeners for series that come into use */
@@ -92,6 +95,8 @@ final class MemberMetrics {
     /** Calls its listener one at a time, without the lock that the member's threads need. */
     private static final class Subscription {
         final Consumer<? super Metric> listener;
+
+        @GuardedBy("this")
         private boolean cancelled;
 
         Subscription(Consumer<? super Metric> listener) {

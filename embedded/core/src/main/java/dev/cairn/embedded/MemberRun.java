@@ -1,6 +1,7 @@
 package dev.cairn.embedded;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
@@ -71,11 +72,13 @@ final class MemberRun {
     /** The first failure. Written under its lock. */
     private volatile @Nullable Throwable cause;
 
-    /** Guarded by the lock. */
+    @GuardedBy("lock")
     private boolean stopped;
 
     // Written under the lock. Both are complete unless the member is paused.
     private volatile CompletableFuture<Void> networkResumed = CompletableFuture.completedFuture(null);
+
+    @GuardedBy("lock")
     private CompletableFuture<Void> dutiesResumed = networkResumed;
 
     /** Null while the clients are cut off, and after the end. Written under the lock. */
@@ -178,6 +181,7 @@ final class MemberRun {
         }
     }
 
+    @GuardedBy("lock")
     private void closePort() {
         InProcessEndpoint open = port;
         port = null;
@@ -273,6 +277,7 @@ final class MemberRun {
         }
     }
 
+    @GuardedBy("lock")
     private void pauseDuties() {
         if (dutiesResumed.isDone()) {
             dutiesResumed = new CompletableFuture<>();

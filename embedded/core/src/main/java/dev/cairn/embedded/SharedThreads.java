@@ -1,6 +1,7 @@
 package dev.cairn.embedded;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.config.ServerConfig;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
@@ -22,6 +23,8 @@ import org.slf4j.LoggerFactory;
 final class SharedThreads {
     private static final Logger LOG = LoggerFactory.getLogger(SharedThreads.class);
     private static final ClassLoader OWN = SharedThreads.class.getClassLoader();
+
+    @GuardedBy("SharedThreads.class")
     private static boolean timerStarted;
 
     private SharedThreads() {}

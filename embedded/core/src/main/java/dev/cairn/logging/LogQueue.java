@@ -1,6 +1,7 @@
 package dev.cairn.logging;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.threads.ThreadOwner;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -20,10 +21,16 @@ final class LogQueue {
     private final LongConsumer onDropped;
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    @GuardedBy("lock")
     private final Queue<Runnable> lines = new ArrayDeque<>(LINES_MAX);
+
+    @GuardedBy("lock")
     private @Nullable Thread writer;
+
+    @GuardedBy("lock")
     private boolean flushing;
+
+    @GuardedBy("lock")
     private long dropped;
 
     /** @param onDropped gets the number of dropped lines, after the lines that came before them */
@@ -56,6 +63,7 @@ final class LogQueue {
         }
     }
 
+    @GuardedBy("lock")
     private boolean hasRoom() {
         return dropped == 0 && lines.size() < LINES_MAX;
     }
