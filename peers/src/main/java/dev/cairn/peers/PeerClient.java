@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpHeaders;
@@ -54,11 +55,17 @@ public final class PeerClient implements AutoCloseable {
     private final PeerNetwork network;
     private final PeerConnector connector;
 
-    // All fields below are guarded by this object's monitor. Idle connections are ordered by their last use, the most
-    // recent last.
+    /** Idle connections are ordered by their last use, the most recent last. */
+    @GuardedBy("this")
     private final Map<PeerUrl, Deque<Idle>> idle = new HashMap<>();
+
+    @GuardedBy("this")
     private final Set<HttpConnection> busy = new HashSet<>();
+
+    @GuardedBy("this")
     private boolean sweeping;
+
+    @GuardedBy("this")
     private boolean closed;
 
     public PeerClient(PeerNetwork network) {
@@ -185,6 +192,7 @@ public final class PeerClient implements AutoCloseable {
         connection.close();
     }
 
+    @GuardedBy("this")
     private void sweepLater(EventLoop loop) {
         loop.schedule(() -> sweep(loop), IDLE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     }

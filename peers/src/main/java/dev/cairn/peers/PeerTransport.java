@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
@@ -52,6 +53,7 @@ public final class PeerTransport implements AutoCloseable {
     /** Members that the local log does not contain yet, by ID. One of them may be the leader. */
     private final Map<Long, Pipeline> remotes = new ConcurrentHashMap<>();
 
+    @GuardedBy("lock")
     private boolean closed;
 
     public PeerTransport(PeerConfig config, PeerNetwork network, RaftHost host, PeerListener listener) {

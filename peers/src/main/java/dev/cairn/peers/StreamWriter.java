@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.raft.message.Message;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -41,6 +42,8 @@ final class StreamWriter {
     private final ArrayBlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_MESSAGES_MAX);
     private final Object lock = new Object();
     private volatile @Nullable Connection attached;
+
+    @GuardedBy("lock")
     private boolean stopped;
 
     StreamWriter(Peer.Link link, StreamKind kind) {

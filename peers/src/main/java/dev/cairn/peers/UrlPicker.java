@@ -1,14 +1,18 @@
 package dev.cairn.peers;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.List;
 
 /**
- * Selects one of a peer's URLs: the same one until it proves unreachable, then the next. Thread-safe: the lock guards
- * all state.
+ * Selects one of a peer's URLs: the same one until it proves unreachable, then the next. Thread-safe.
  */
 final class UrlPicker {
     private final Object lock = new Object();
+
+    @GuardedBy("lock")
     private List<PeerUrl> urls;
+
+    @GuardedBy("lock")
     private int picked;
 
     UrlPicker(List<PeerUrl> urls) {

@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.flush;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.failpoint.FailPoint;
@@ -109,18 +110,24 @@ public final class StoreFlusher implements Flusher {
     /** The thread that writes the rows of a flush now. */
     private volatile @Nullable Thread flushing;
 
-    // Guarded by the lock.
-
     /** The newest revision made durable by the last flush of complete entries. */
+    @GuardedBy("lock")
     private long durableRevision;
 
+    @GuardedBy("lock")
     private boolean unfinished;
 
     /** The newest revision in the parts of an unfinished entry that were flushed. */
+    @GuardedBy("lock")
     private long unfinishedRevision;
 
+    @GuardedBy("lock")
     private long flushedAtNanos;
+
+    @GuardedBy("lock")
     private long compactedAtNanos;
+
+    @GuardedBy("lock")
     private boolean hasClock;
 
     public StoreFlusher(StoreState state, StoreOptions options, Compactor compactor, long durableIndex) {
@@ -161,6 +168,7 @@ public final class StoreFlusher implements Flusher {
     }
 
     /** The time after the last flush at which the present changes are due. */
+    @GuardedBy("lock")
     private long flushIntervalNanos() {
         OverlayGeneration changes = state.overlay().view().active();
         if (changes.operations() >= options.flushOperationsMax()
@@ -183,6 +191,7 @@ public final class StoreFlusher implements Flusher {
     }
 
     /** For callers that rely on the backend having whole entries. A flush during the close waits for no open entry. */
+    @GuardedBy("lock")
     private void flushCompletely() {
         flushLocked();
         if (closing) {
@@ -241,6 +250,7 @@ public final class StoreFlusher implements Flusher {
     }
 
     /** Writes the versions of a partial generation. */
+    @GuardedBy("lock")
     private void flushPart(OverlayGeneration part) {
         try (BufferedIndex.Write txn = state.backend().write()) {
             if (!unfinished) {
@@ -484,6 +494,7 @@ public final class StoreFlusher implements Flusher {
         entrySteps.incrementAndGet();
     }
 
+    @GuardedBy("lock")
     private boolean compactLocked() {
         try {
             return compactor.step();
@@ -492,6 +503,7 @@ public final class StoreFlusher implements Flusher {
         }
     }
 
+    @GuardedBy("lock")
     private boolean flushLocked() {
         OverlayGeneration frozen = state.overlay().freeze();
         while (frozen != null && frozen.isPartial()) {

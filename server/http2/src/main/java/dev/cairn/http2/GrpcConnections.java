@@ -1,5 +1,6 @@
 package dev.cairn.http2;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.HandlerRegistry;
@@ -30,12 +31,17 @@ public final class GrpcConnections {
     private final Context context;
     private final HandlerRegistry methods;
     private final ServerStreamTracer.Factory tracers;
+
+    @GuardedBy("this")
     private final Set<GrpcConnection> connections = new HashSet<>();
+
     private final Map<EventLoop, ConnectionWakeups> wakeups = new ConcurrentHashMap<>();
     private final @Nullable HttpRequestHandler httpHandler;
     private final ByteBudget compressionBudget;
 
     private final ResponseBacklog backlog;
+
+    @GuardedBy("this")
     private boolean draining;
 
     /**

@@ -1,5 +1,6 @@
 package dev.cairn.transport.net;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.Names;
@@ -149,7 +150,11 @@ public final class EndpointResolver extends NameResolverProvider {
     private final class Resolver extends NameResolver {
         private final NameResolver.Args arguments;
         private volatile @Nullable Listener2 listener;
+
+        @GuardedBy("this")
         private boolean running;
+
+        @GuardedBy("this")
         private boolean again;
 
         Resolver(NameResolver.Args arguments) {

@@ -1,5 +1,6 @@
 package dev.cairn.transport.net;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
@@ -11,7 +12,10 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class ServingGate {
     private final ReentrantLock lock = new ReentrantLock();
+
+    @GuardedBy("lock")
     private final List<Runnable> waiting = new ArrayList<>();
+
     private volatile boolean open;
 
     /** Returns a gate that is open from the start. */

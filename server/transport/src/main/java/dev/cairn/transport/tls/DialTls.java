@@ -1,5 +1,6 @@
 package dev.cairn.transport.tls;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.crypto.AllowedNames;
 import dev.cairn.crypto.CertificateVerifier;
 import dev.cairn.crypto.ProcessTls;
@@ -33,7 +34,11 @@ final class DialTls {
     private final boolean nameless;
     private final ReloadedFiles<SSLContext> context;
     private volatile @Nullable String expectedName;
+
+    @GuardedBy("this")
     private @Nullable SSLContext lastContext;
+
+    @GuardedBy("this")
     private @Nullable SslContext lastWrapped;
 
     /**

@@ -1,5 +1,6 @@
 package dev.cairn.transport.tls;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.crypto.AllowedNames;
 import dev.cairn.crypto.CertificateVerifier;
 import dev.cairn.crypto.ProcessTls;
@@ -37,11 +38,14 @@ public final class ServerTls {
         private final String[] cipherSuites;
 
         /** Null if clients need no certificates. */
+        @GuardedBy("this")
         private @Nullable CertificateVerifier verifier;
 
+        @GuardedBy("this")
         private SSLContext context;
 
         /** The earliest expiry of the certificates in the sessions of the context. */
+        @GuardedBy("this")
         private long endMillis = Long.MAX_VALUE;
 
         Loaded(TlsSettings settings, ServerIdentity identity, @Nullable CertificateVerifier verifier)
