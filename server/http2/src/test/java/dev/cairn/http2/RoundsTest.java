@@ -6,13 +6,13 @@ import io.grpc.Attributes;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Ticker;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,12 +26,29 @@ class RoundsTest {
     private static final int ROUND_MOST = Rounds.BYTES + Http2.MIN_FRAME_BYTES_MAX + 1000;
 
     private final EchoServer server = new EchoServer(true);
-    private final EmbeddedChannel channel = new EmbeddedChannel();
+    private final SteppingTicker ticker = new SteppingTicker();
+    private final EmbeddedChannel channel =
+            EmbeddedChannel.builder().ticker(ticker).build();
     private final ByteBuf requests = Unpooled.buffer();
 
-    @BeforeEach
-    void freezeTime() {
-        channel.freezeTime();
+    /** Advances with each reading, so that a task which is scheduled without delay runs in the next step. */
+    private static final class SteppingTicker implements Ticker {
+        private long nanos;
+
+        @Override
+        public long initialNanoTime() {
+            return 0;
+        }
+
+        @Override
+        public long nanoTime() {
+            return ++nanos;
+        }
+
+        @Override
+        public void sleep(long delay, TimeUnit unit) {
+            nanos += unit.toNanos(delay);
+        }
     }
 
     @AfterEach
@@ -119,7 +136,7 @@ class RoundsTest {
 
     private int roundAfter(long busyMillis) {
         written();
-        channel.advanceTimeBy(busyMillis, TimeUnit.MILLISECONDS);
+        ticker.sleep(busyMillis, TimeUnit.MILLISECONDS);
         channel.runScheduledPendingTasks();
         return written();
     }
