@@ -74,7 +74,7 @@ class LogRetentionTest {
         apply(retention, 2000, 12_000);
         for (int i = 0; i < 5000; i++) {
             apply(retention, 1, 12_000);
-            assertThat(storage.bytes()).isBetween(15L << 20, 19L << 20);
+            assertThat(storage.bytes()).isBetween(3L << 20, 7L << 20);
         }
     }
 
