@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -90,7 +91,7 @@ class ConfigurationFileManualTest {
         assertWhole("saved");
 
         shell(a, "etcdctl put /app/key later");
-        List<String> force = page.sections().get("force-a-new-cluster");
+        List<String> force = Objects.requireNonNull(page.sections().get("force-a-new-cluster"));
         Parallel.forEach(machines, machine -> shell(machine, force.get(0)));
         assertThat(shell(a, force.get(1))).hasLineCount(1);
         shell(b, page.commands("replace-a-member"));
@@ -138,7 +139,7 @@ class ConfigurationFileManualTest {
     }
 
     private String runbook(String section, int block) {
-        return runbooks.sections().get(section).get(block);
+        return Objects.requireNonNull(runbooks.sections().get(section)).get(block);
     }
 
     private String shell(Machine machine, String commands) {
