@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("cluster")
 @Tag("long")
+@Tag("faults")
 @Timeout(600)
 class ConfigurationFileManualTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
