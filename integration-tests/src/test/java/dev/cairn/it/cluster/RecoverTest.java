@@ -168,6 +168,8 @@ class RecoverTest {
                             "--max-keys=1",
                             "--endpoints=" + group.member(0).target())
                     .success();
+            // Commits the members. In its first 100 ms, a member has them only in its log.
+            group.ctl(standby, "defrag").success();
             group.client(standby).put("team/a", "v", 0);
             group.member(0).kill();
             ServerProcess process = group.member(standby);

@@ -216,14 +216,6 @@ public final class Compactor {
         return run != null || startable() != null;
     }
 
-    /** Whether the latest request cannot start before the next flush. */
-    public boolean awaitsFlush() {
-        synchronized (lock) {
-            Request last = waiting.peekLast();
-            return last != null && last.revision() > durable;
-        }
-    }
-
     private @Nullable Request startable() {
         synchronized (lock) {
             Request first = waiting.peekFirst();

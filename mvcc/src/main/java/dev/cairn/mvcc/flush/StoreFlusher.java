@@ -175,8 +175,9 @@ public final class StoreFlusher implements Flusher {
                 || changes.dataBytes() >= options.overlayBytesMax() / FLUSH_SHARE) {
             return 0;
         }
-        boolean small = changes.bytes() < options.overlayBytesMax() / SMALL_FLUSH_SHARE;
-        return small && !compactor.awaitsFlush() ? options.smallFlushIntervalNanos() : options.flushIntervalNanos();
+        // Only keys may wait. A compaction starts after its flush, and offline tools read the members from the backend.
+        boolean small = changes.bytes() < options.overlayBytesMax() / SMALL_FLUSH_SHARE && !changes.hasPairs();
+        return small ? options.smallFlushIntervalNanos() : options.flushIntervalNanos();
     }
 
     @Override

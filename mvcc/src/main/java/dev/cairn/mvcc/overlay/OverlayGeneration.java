@@ -31,6 +31,7 @@ public final class OverlayGeneration {
     private int operations;
     private volatile long bytes;
     private volatile long dataBytes;
+    private volatile boolean hasPairs;
     private @Nullable Applied applied;
 
     /**
@@ -60,6 +61,7 @@ public final class OverlayGeneration {
     OverlayGeneration split() {
         OverlayGeneration next = new OverlayGeneration(changesPerChunk);
         next.pairs.putAll(pairs);
+        next.hasPairs = hasPairs;
         next.applied = applied;
         pairs.clear();
         applied = null;
@@ -90,6 +92,11 @@ public final class OverlayGeneration {
         return pairs;
     }
 
+    /** Whether a small table has changed. Any thread. */
+    public boolean hasPairs() {
+        return hasPairs;
+    }
+
     public @Nullable PairChange pair(Table table, ByteString key) {
         NavigableMap<ByteString, PairChange> changed = pairs.get(table);
         return changed == null ? null : changed.get(key);
@@ -103,6 +110,7 @@ public final class OverlayGeneration {
 
     public void put(Table table, ByteString key, @Nullable ByteString value) {
         pairs.computeIfAbsent(table, name -> new TreeMap<>(KeyRange.KEY_ORDER)).put(key, new PairChange(value));
+        hasPairs = true;
         grow(key.size() + (value == null ? 0 : value.size()), PAIR_OVERHEAD_BYTES);
     }
 

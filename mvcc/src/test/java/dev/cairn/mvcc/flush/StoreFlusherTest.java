@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.mvcc.store.StoreInternals;
@@ -84,6 +85,15 @@ class StoreFlusherTest {
     @Test
     void shouldFlushLargerChangesAfterTheUsualInterval() throws KvException {
         put(1, 10_000);
+        store.flusher().doWork(INTERVAL_NANOS);
+
+        assertThat(store.flusher().durableIndex()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldNotDelayAChangeOfTheMembers() {
+        store.put(Table.MEMBERS, ByteString.copyFromUtf8("1"), ByteString.copyFromUtf8("{}"));
+        store.applied(++index, 1);
         store.flusher().doWork(INTERVAL_NANOS);
 
         assertThat(store.flusher().durableIndex()).isEqualTo(1);
