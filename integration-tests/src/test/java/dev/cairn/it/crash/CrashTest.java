@@ -1,6 +1,7 @@
 package dev.cairn.it.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -244,12 +245,15 @@ class CrashTest {
                 .containsPattern("\"level\":\"(error|fatal|panic)\"|panic: ");
     }
 
-    /** Creates the data directory of a server that was killed with SIGKILL after a number of writes. */
+    /** Creates the data directory of a server that was killed with SIGKILL after a number of writes, and a flush. */
     private Ledger fill(Path at, String round, int writes) throws InterruptedException {
         Ledger ledger = new Ledger();
         try (ServerProcess server = ServerProcess.start(Programs.ours(), at)) {
             try (Writers writers = new Writers(ledger, server.target(), round, WRITERS, random)) {
                 assertThat(writers.awaitAcknowledged(writes)).isTrue();
+                Path store = DataFiles.store(server.dataDirectory());
+                await().atMost(START_LIMIT)
+                        .until(() -> !DataFiles.places(store, round + "/writer").isEmpty());
                 server.kill();
             }
         }
