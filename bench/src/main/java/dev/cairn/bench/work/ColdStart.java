@@ -17,7 +17,11 @@ record ColdStart(Heading heading) implements Workload {
     private static final double AROUND_SECONDS = 15;
 
     static Target[] allTargets() {
-        return new Target[] {Target.ratio(Figures.P99.in(FIFTH), 2), Target.ratio(Figures.P99.in(HALF), 2)};
+        return new Target[] {
+            Target.ratio(Figures.P99.in(FIFTH), 2),
+            Target.ratio(Figures.P50.in(HALF), 1),
+            Target.ratio(Figures.P99.in(HALF), 1)
+        };
     }
 
     @Override
@@ -28,13 +32,13 @@ record ColdStart(Heading heading) implements Workload {
     @Override
     public double seconds(Plan plan) {
         return AROUND_SECONDS
-                + KubernetesCluster.HEADLINE.under(plan).fillSeconds(setting().members())
+                + KubernetesCluster.headline(plan).fillSeconds(setting().members())
                 + 2 * SECONDS / plan.share();
     }
 
     @Override
     public Sample run(Run run) throws IOException {
-        KubernetesCluster size = KubernetesCluster.HEADLINE.under(run.plan());
+        KubernetesCluster size = KubernetesCluster.headline(run.plan());
         Rates rates = run.rates();
         try (Members members = run.start(setting())) {
             size.fill(run, members);

@@ -5,10 +5,10 @@ import dev.cairn.bench.process.Setting;
 import java.io.IOException;
 
 /**
- * Kubernetes' load at half of what etcd sustains, for an hour on the same connections, with the memory and the pauses of
- * each five minutes. As in Kubernetes, events live for an hour, so the store gains a key with every tenth update.
+ * Kubernetes' load at half of what etcd sustains, for an hour on the same connections, with the memory and the pauses
+ * of each five minutes. As in Kubernetes, events live for an hour, so the store gains a key with every tenth update.
  */
-record Endurance(Heading heading, KubernetesCluster size) implements Workload {
+record Endurance(Heading heading) implements Workload {
     /** The peak of the last part to that of the second; the first contains the JVM's compilations. */
     private static final Figure GROWTH = Figure.of("anonymous memory at the end to that of minutes 5–10", "");
 
@@ -34,13 +34,14 @@ record Endurance(Heading heading, KubernetesCluster size) implements Workload {
     @Override
     public double seconds(Plan plan) {
         return Plan.AROUND_SECONDS
-                + size.under(plan).fillSeconds(setting().members())
+                + KubernetesCluster.headline(plan).fillSeconds(setting().members())
                 + (WARM_UP_SECONDS + SECONDS) / plan.share();
     }
 
     @Override
     public Sample run(Run run) throws IOException {
-        KubernetesCluster cluster = size.under(run.plan()).at(run.rates().half());
+        KubernetesCluster cluster =
+                KubernetesCluster.headline(run.plan()).at(run.rates().half());
         int share = run.plan().share();
         try (Members members = run.start(setting())) {
             cluster.fill(run, members);

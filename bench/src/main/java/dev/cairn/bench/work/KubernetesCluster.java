@@ -12,14 +12,16 @@ import java.util.List;
  * @param rate updates a second; 0 for as many as the callers achieve
  */
 record KubernetesCluster(int nodes, int pods, int rate) {
-    /** The cluster of the headline figures, at saturation. */
-    static final KubernetesCluster HEADLINE = new KubernetesCluster(5_000, 10_000, 0);
-
     /** Fills faster than single puts. More would enlarge the log entries, of which etcd keeps 5,000 in memory. */
     static final String FILL_IN_BATCHES = "--fill-batch=10";
 
     /** The mean of both servers on two cores, for one member; used to estimate the duration. */
     private static final double PODS_FILLED_PER_SECOND = 4_500;
+
+    /** The cluster of the headline figures at saturation, scaled to the plan. */
+    static KubernetesCluster headline(Plan plan) {
+        return new KubernetesCluster(5_000, 10_000, 0).under(plan);
+    }
 
     /** The share of the objects and of the rate that the plan asks for. */
     KubernetesCluster under(Plan plan) {

@@ -45,7 +45,7 @@ record KubernetesLoad(Heading heading) implements Workload {
 
     static Target[] allTargets() {
         return new Target[] {
-            Target.ratio(Rates.RATE.in(SATURATED), 2.5),
+            Target.ratio(Figures.THROUGHPUT.in(SATURATED), 2.5),
             Target.ratio(Phase.EVENT_P99.in(SATURATED), 1),
             Target.ratio(Figures.ANONYMOUS.in(SATURATED), 2),
             Target.ratio(Figures.P99.in(LISTERS), 0.25),
@@ -64,14 +64,14 @@ record KubernetesLoad(Heading heading) implements Workload {
     public double seconds(Plan plan) {
         double phases = WARM_UP_SECONDS + 2 * PHASE_SECONDS + PROGRESS_SECONDS;
         return AROUND_SECONDS
-                + KubernetesCluster.HEADLINE.under(plan).fillSeconds(setting().members())
+                + KubernetesCluster.headline(plan).fillSeconds(setting().members())
                 + phases / plan.share()
                 + ROLLING_SECONDS;
     }
 
     @Override
     public Sample run(Run run) throws IOException {
-        KubernetesCluster saturating = KubernetesCluster.HEADLINE.under(run.plan());
+        KubernetesCluster saturating = KubernetesCluster.headline(run.plan());
         KubernetesCluster half = saturating.at(run.rates().half());
         int share = run.plan().share();
         Sample sample = new Sample();
@@ -79,10 +79,7 @@ record KubernetesLoad(Heading heading) implements Workload {
             saturating.fill(run, members);
             saturating.measure(run, members, WARM_UP_SECONDS / share);
 
-            Phase saturated = saturating.measure(run, members, PHASE_SECONDS / share);
-            saturated
-                    .addTo(sample, SATURATED)
-                    .add(Phase.LIST.in(SATURATED), saturated.clients().get("list_p50"));
+            saturating.measure(run, members, PHASE_SECONDS / share).addWithListTo(sample, SATURATED);
 
             Phase listers = half.measure(run, members, PHASE_SECONDS / share, "--listers=4");
             listers.addTo(sample, LISTERS).add(WHOLE_LISTS, listers.clients().get("whole_lists"));

@@ -41,12 +41,12 @@ record OrdinaryLoad(Heading heading) implements Workload {
 
     @Override
     public double fillSeconds(Plan plan) {
-        return KubernetesCluster.HEADLINE.under(plan).fillSeconds(setting().members()) + WARM_UP_SECONDS / plan.share();
+        return KubernetesCluster.headline(plan).fillSeconds(setting().members()) + WARM_UP_SECONDS / plan.share();
     }
 
     @Override
     public Sample run(Run run) throws IOException {
-        KubernetesCluster size = KubernetesCluster.HEADLINE.under(run.plan());
+        KubernetesCluster size = KubernetesCluster.headline(run.plan());
         KubernetesCluster fifth = size.at(run.rates().fifth());
         KubernetesCluster half = size.at(run.rates().half());
         int share = run.plan().share();
@@ -61,8 +61,7 @@ record OrdinaryLoad(Heading heading) implements Workload {
     }
 
     private static void add(Sample sample, String name, Phase phase) {
-        phase.addTo(sample, name)
-                .add(Figures.P999.in(name), phase.clients().get("p999"))
-                .add(Phase.LIST.in(name), phase.clients().get("list_p50"));
+        phase.addWithListTo(sample, name)
+                .add(Figures.P999.in(name), phase.clients().get("p999"));
     }
 }

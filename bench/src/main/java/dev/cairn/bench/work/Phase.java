@@ -57,7 +57,7 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
 
     /** Adds the figures that every phase has, under the name of this phase. */
     Sample addTo(Sample sample, String name) {
-        return sample.add(Rates.RATE.in(name), clients.get("rate"))
+        return sample.add(Figures.THROUGHPUT.in(name), clients.get("rate"))
                 .add(CPU.in(name), cpuMillisPerUpdate())
                 .add(Figures.ANONYMOUS.in(name), anonymousMebibytes())
                 .add(LONGEST_PAUSE.in(name), longestPauseMillis())
@@ -65,6 +65,11 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
                 .add(Figures.P50.in(name), clients.get("p50"))
                 .add(Figures.P99.in(name), clients.get("p99"))
                 .add(EVENT_P99.in(name), clients.get("event_p99"));
+    }
+
+    /** Also adds the duration of a list, for a phase of warm members that is long enough to contain several. */
+    Sample addWithListTo(Sample sample, String name) {
+        return addTo(sample, name).add(LIST.in(name), clients.get("list_p50"));
     }
 
     /** One of several parts of equal length, counted from 0. */

@@ -17,8 +17,6 @@ public record Rates(int sustained) {
 
     static final String HALF = "a half";
 
-    static final Figure RATE = new Figure("updates a second", "", true);
-
     private static final int STEPS = 4;
 
     /** A step of this length contains two lists of all pods and a compaction. */
@@ -34,7 +32,7 @@ public record Rates(int sustained) {
 
     /** @param etcd runs the real etcd */
     public static Rates search(Run etcd) throws IOException {
-        KubernetesCluster cluster = KubernetesCluster.HEADLINE.under(etcd.plan());
+        KubernetesCluster cluster = KubernetesCluster.headline(etcd.plan());
         int share = etcd.plan().share();
         try (Members members = etcd.start(Setting.KUBERNETES)) {
             cluster.fill(etcd, members);

@@ -92,9 +92,7 @@ public final class Workloads {
 
     /** Workloads that take so long that they run only when selected by name. */
     private static final List<Workload> NAMED = List.of(
-            new Endurance(
-                    Heading.of("Kubernetes, an hour", Group.KUBERNETES, Endurance.allTargets()),
-                    KubernetesCluster.HEADLINE),
+            new Endurance(Heading.of("Kubernetes, an hour", Group.KUBERNETES, Endurance.allTargets())),
             // 30 pods for each node, as at Kubernetes' limit of 150,000. A node renews its lease every ten seconds.
             sizing("laptop", Setting.KUBERNETES_ONE_MEMBER, new KubernetesCluster(3, 100, 5)),
             sizing("500 nodes", Setting.KUBERNETES, new KubernetesCluster(500, 15_000, 100)),
@@ -102,7 +100,7 @@ public final class Workloads {
 
     private Workloads() {}
 
-    /** The workloads that run by default and are published. Three pairs of them take about an hour and a half. */
+    /** The workloads that run by default and are published. Three pairs of them take about 100 minutes. */
     public static List<Workload> headline() {
         return HEADLINE;
     }
