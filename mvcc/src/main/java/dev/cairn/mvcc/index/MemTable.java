@@ -143,9 +143,10 @@ final class MemTable {
     }
 
     private int change(byte[] key, short length, int valueBytes, long transaction) {
-        int node = find(key);
+        int hash = hash(key, 0, key.length);
+        int node = find(key, hash);
         if (node == HEAD) {
-            node = insert(key);
+            node = insert(key, hash);
         }
         int change = allocateBytes(CHANGE_HEAD + valueBytes);
         byte[] chunk = bytes[change >>> CHUNK_BITS];
@@ -161,7 +162,7 @@ final class MemTable {
         return change;
     }
 
-    private int insert(byte[] key) {
+    private int insert(byte[] key, int hash) {
         ceiling(key, previous);
         int levels = randomLevels();
         int position = allocateBytes(Short.BYTES + key.length);
@@ -177,7 +178,7 @@ final class MemTable {
         if (2 * entries >= slots.length && slots.length < slotsMax) {
             growSlots();
         }
-        addSlot(slots, node);
+        addSlot(slots, node, hash);
         for (int level = 0; level < levels; level++) {
             setLink(previous[level], NEXT + level, node);
         }
@@ -251,16 +252,13 @@ final class MemTable {
     private void growSlots() {
         int[] grown = new int[Math.min(slotsMax, SLOTS_GROWTH * slots.length)];
         for (int node = link(HEAD, NEXT); node != HEAD; node = link(node, NEXT)) {
-            addSlot(grown, node);
+            ByteBuffer key = keyOf(node);
+            addSlot(grown, node, hash(key.array(), key.position(), key.remaining()));
         }
         slots = grown;
     }
 
-    private void addSlot(int[] table, int node) {
-        int position = link(node, KEY);
-        byte[] chunk = bytes[position >>> CHUNK_BITS];
-        int at = position & CHUNK_MASK;
-        int hash = hash(chunk, at + Short.BYTES, (short) SHORT.get(chunk, at));
+    private static void addSlot(int[] table, int node, int hash) {
         for (int probe = 0; probe < PROBES_MAX; probe++) {
             int slot = (hash + probe) & (table.length - 1);
             if (table[slot] == HEAD) {
@@ -271,9 +269,8 @@ final class MemTable {
     }
 
     /** The node of a key, or {@link #HEAD}. A search in the skip list would miss the processor's cache many times. */
-    private int find(byte[] key) {
+    private int find(byte[] key, int hash) {
         int[] table = slots;
-        int hash = hash(key, 0, key.length);
         for (int probe = 0; probe < PROBES_MAX; probe++) {
             int node = (int) LINK.getAcquire(table, (hash + probe) & (table.length - 1));
             if (node == HEAD || compare(node, key) == 0) {
@@ -284,6 +281,14 @@ final class MemTable {
         return node != HEAD && compare(node, key) == 0 ? node : HEAD;
     }
 
+    private ByteBuffer keyOf(int node) {
+        int position = link(node, KEY);
+        byte[] chunk = bytes[position >>> CHUNK_BITS];
+        int at = position & CHUNK_MASK;
+        return ByteBuffer.wrap(chunk, at + Short.BYTES, (short) SHORT.get(chunk, at));
+    }
+
+    /** Does without {@link #keyOf}, because a search calls this for every node that it passes. */
     private int compare(int node, byte[] key) {
         int position = link(node, KEY);
         byte[] chunk = bytes[position >>> CHUNK_BITS];
@@ -315,7 +320,7 @@ final class MemTable {
      */
     @Nullable
     ByteBuffer get(byte[] key, long transaction) {
-        int node = find(key);
+        int node = find(key, hash(key, 0, key.length));
         return node == HEAD ? null : value(node, transaction);
     }
 
@@ -381,11 +386,7 @@ final class MemTable {
 
         /** The current key. The buffer is valid until the table is cleared. */
         ByteBuffer key() {
-            int position = link(node, KEY);
-            byte[] chunk = bytes[position >>> CHUNK_BITS];
-            int at = position & CHUNK_MASK;
-            return ByteBuffer.wrap(chunk, at + Short.BYTES, (short) SHORT.get(chunk, at))
-                    .slice();
+            return keyOf(node).slice();
         }
 
         /** The current value, or {@link #DELETION}. The buffer is valid until the table is cleared. */
