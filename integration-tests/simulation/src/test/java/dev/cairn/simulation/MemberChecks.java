@@ -186,7 +186,8 @@ final class MemberChecks {
         }
         long quota = core.stateMachine().quota().limitBytes();
         long slack = Math.max(quota / 8, machine.limits().fileSlackBytes());
-        boolean tooLarge = quota > 0 && store.sizeOnDisk() > quota + slack && store.freeBytes() >= slack;
+        long fileBytes = store.sizeOnDisk() - store.indexBytes();
+        boolean tooLarge = quota > 0 && fileBytes > quota + slack && store.freeBytes() >= slack;
         return tooLarge ? "bounds: the file of " + machine + " has outgrown the quota" : null;
     }
 

@@ -31,6 +31,9 @@ public interface Backend extends AutoCloseable {
     /** The size of all pages in use, in bytes, as of the last commit. Thread-safe and cheap. */
     long sizeInUse();
 
+    /** The part of {@link #sizeInUse()} that these tables take. Thread-safe and cheap. */
+    long sizeInUse(List<TableRef> tables);
+
     /** The size of the file in bytes, free pages included. */
     long sizeOnDisk();
 

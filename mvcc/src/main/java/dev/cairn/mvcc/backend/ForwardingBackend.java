@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.backend;
 
+import java.util.List;
 import java.util.function.LongConsumer;
 
 /** A backend that passes every call to another one. A subclass overrides what it changes. Adds no state of its own. */
@@ -23,6 +24,11 @@ public abstract class ForwardingBackend implements Backend {
     @Override
     public long sizeInUse() {
         return backend.sizeInUse();
+    }
+
+    @Override
+    public long sizeInUse(List<TableRef> tables) {
+        return backend.sizeInUse(tables);
     }
 
     @Override

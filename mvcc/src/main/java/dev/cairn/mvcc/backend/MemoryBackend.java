@@ -36,14 +36,17 @@ public final class MemoryBackend implements Backend {
         this.disk = disk;
         this.tables = List.copyOf(tables);
         List<TreePMap<byte[], byte[]>> maps = new ArrayList<>(disk.committed.maps());
+        List<Long> bytes = new ArrayList<>(disk.committed.bytes());
         while (maps.size() < tables.size()) {
             maps.add(TreePMap.empty(Arrays::compareUnsigned));
+            bytes.add(0L);
         }
-        committed = new Committed(maps, disk.committed.bytes());
+        committed = new Committed(maps, bytes);
     }
 
-    private record Committed(List<TreePMap<byte[], byte[]>> maps, long bytes) {
-        static final Committed EMPTY = new Committed(List.of(), 0);
+    /** The content and the size of each table, by its ordinal. */
+    private record Committed(List<TreePMap<byte[], byte[]>> maps, List<Long> bytes) {
+        static final Committed EMPTY = new Committed(List.of(), List.of());
     }
 
     /**
@@ -85,7 +88,17 @@ public final class MemoryBackend implements Backend {
 
     @Override
     public long sizeInUse() {
-        return committed.bytes();
+        return sizeInUse(tables);
+    }
+
+    @Override
+    public long sizeInUse(List<TableRef> chosen) {
+        List<Long> bytes = committed.bytes();
+        long sum = 0;
+        for (TableRef table : chosen) {
+            sum += bytes.get(table.ordinal());
+        }
+        return sum;
     }
 
     @Override
@@ -194,11 +207,11 @@ public final class MemoryBackend implements Backend {
     }
 
     private final class MemoryWriteTxn extends MemoryReadTxn implements WriteTxn {
-        private long bytes;
+        private final List<Long> bytes;
 
         MemoryWriteTxn(Committed before) {
             super(new ArrayList<>(before.maps()));
-            bytes = before.bytes();
+            bytes = new ArrayList<>(before.bytes());
         }
 
         /** Sets the value of a key, or deletes the key for null. Returns whether it existed. */
@@ -209,7 +222,7 @@ public final class MemoryBackend implements Backend {
             TreePMap<byte[], byte[]> map = map(table);
             byte[] before = map.get(key);
             state.set(table.ordinal(), value == null ? map.minus(key) : map.plus(key.clone(), value));
-            bytes += pairBytes(key, value) - pairBytes(key, before);
+            bytes.set(table.ordinal(), bytes.get(table.ordinal()) + pairBytes(key, value) - pairBytes(key, before));
             return before != null;
         }
 
@@ -245,7 +258,7 @@ public final class MemoryBackend implements Backend {
                 throw new IllegalStateException("the transaction is closed");
             }
             over = true;
-            writerClosed(new Committed(List.copyOf(state), bytes));
+            writerClosed(new Committed(List.copyOf(state), List.copyOf(bytes)));
         }
 
         @Override

@@ -67,8 +67,8 @@ public final class Compactor {
     /** A hashing step covers this many times the revisions of a removal step, because hashing only reads. */
     private static final int HASHED_PER_REVISION_REMOVED = 10;
 
-    /** About what the index takes for a key besides its bytes. */
-    private static final int INDEX_ENTRY_BYTES = 64;
+    /** The approximate size of a tombstone in the backend, besides its key. */
+    private static final int TOMBSTONE_BYTES = 64;
 
     private final StoreState state;
     private final KvHashes hashes;
@@ -94,7 +94,7 @@ public final class Compactor {
 
     // Written with the flusher's lock.
     private volatile boolean waitsForReader;
-    private volatile long keptIndexBytes;
+    private volatile long keptTombstoneBytes;
 
     /**
      * A requested compaction.
@@ -115,7 +115,7 @@ public final class Compactor {
         byte[] position;
         final long startedNanos = System.nanoTime();
         long removed;
-        long keptIndexBytes;
+        long keptTombstoneBytes;
 
         Run(Request request, @Nullable KvHash hash) {
             this.request = request;
@@ -152,7 +152,7 @@ public final class Compactor {
     public void restart(long finishedThere, long scheduledThere) {
         run = null;
         waitsForReader = false;
-        keptIndexBytes = 0;
+        keptTombstoneBytes = 0;
         dropHashCache();
         durable = scheduledThere;
         List<Runnable> due;
@@ -250,9 +250,9 @@ public final class Compactor {
         }
     }
 
-    /** About what the index takes for the tombstones that the last compaction had to keep. Any thread. */
-    public long keptIndexBytes() {
-        return keptIndexBytes;
+    /** The approximate size of the tombstones that the last compaction had to keep. Any thread. */
+    public long keptTombstoneBytes() {
+        return keptTombstoneBytes;
     }
 
     /** Processes one batch. Returns false if there is nothing that can be done now. */
@@ -331,7 +331,7 @@ public final class Compactor {
                 removed += remove(txn, dictionaries, candidate, current.request.revision());
                 ByteString deleted = candidate.tombstoneKey();
                 if (deleted != null && candidate.revision().main() == current.request.revision()) {
-                    current.keptIndexBytes += deleted.size() + INDEX_ENTRY_BYTES;
+                    current.keptTombstoneBytes += deleted.size() + TOMBSTONE_BYTES;
                 }
             }
             dictionaries.write(txn);
@@ -417,7 +417,7 @@ public final class Compactor {
 
     private void finish(Run completed) {
         long revision = completed.request.revision();
-        keptIndexBytes = completed.keptIndexBytes;
+        keptTombstoneBytes = completed.keptTombstoneBytes;
         List<Runnable> due;
         synchronized (lock) {
             finished = revision;

@@ -54,6 +54,12 @@ public final class Layout {
     /** All tables, in the order of their ordinals. */
     public static final List<TableRef> TABLES;
 
+    /** The tables of the key index, which etcd keeps in memory. */
+    public static final List<TableRef> INDEX_TABLES = List.of(IDX, HIST, LONG);
+
+    /** All other tables. */
+    public static final List<TableRef> DATA_TABLES;
+
     private static final Map<Table, TableRef> BUCKETS = new EnumMap<>(Table.class);
 
     static {
@@ -64,6 +70,8 @@ public final class Layout {
             all.add(bucket);
         }
         TABLES = List.copyOf(all);
+        all.removeAll(INDEX_TABLES);
+        DATA_TABLES = List.copyOf(all);
     }
 
     public static final int REVISION_BYTES = Long.BYTES + Integer.BYTES;

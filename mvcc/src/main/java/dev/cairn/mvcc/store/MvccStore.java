@@ -714,15 +714,16 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /**
      * The size that counts against the quota, in bytes: the pages in use after the last flush, the changes that
      * are not flushed yet, and {@link #savedBytes}. Values count with their full length, as they do in a snapshot.
+     * The key index does not count, because etcd has none in its file, and its data must fit under the same quota.
      */
     public long sizeInUse() {
         state.checkOpen();
-        return state.backend().sizeInUse()
+        return state.backend().sizeInUse(Layout.DATA_TABLES)
                 + savedBytes()
                 + state.overlay().view().bytes();
     }
 
-    /** The size that the file would have without compression, and with the changes that are not flushed yet. */
+    /** The size that the file would have without compression and key index, and with the unflushed changes. */
     public long totalSize() {
         return sizes().totalBytes();
     }
@@ -730,15 +731,20 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /** {@link #totalSize} and {@link #sizeInUse} of one moment. As in etcd, the first is never below the second. */
     public StoreSizes sizes() {
         long inUse = sizeInUse();
-        return new StoreSizes(Math.max(sizeOnDisk() + savedBytes(), inUse), inUse);
+        return new StoreSizes(Math.max(sizeOnDisk() - indexBytes() + savedBytes(), inUse), inUse);
     }
 
     /**
-     * What counts against the quota: {@link #sizeInUse} without the index of keys that were deleted at the compacted
-     * revision. Only a later revision can free it, so a store that it fills must still accept writes.
+     * What counts against the quota: {@link #sizeInUse} without the tombstones of the compacted revision. Only a later
+     * revision can free them, so a store that they fill must still accept writes.
      */
     public long chargedBytes() {
-        return Math.max(0, sizeInUse() - compactor.keptIndexBytes());
+        return Math.max(0, sizeInUse() - compactor.keptTombstoneBytes());
+    }
+
+    /** The size of the key index in the backend's file, in bytes. Thread-safe. */
+    public long indexBytes() {
+        return state.backend().sizeInUse(Layout.INDEX_TABLES);
     }
 
     /** Whether a compaction waits for a reader that needs what it would remove. Thread-safe. */

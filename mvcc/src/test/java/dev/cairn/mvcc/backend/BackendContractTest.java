@@ -133,6 +133,18 @@ public abstract class BackendContractTest {
     }
 
     @Test
+    void shouldTellTheSizeOfEachTable() {
+        put(FIRST, "key", "x".repeat(100_000));
+        put(SECOND, "key", "x");
+
+        long first = backend.sizeInUse(List.of(FIRST));
+        long second = backend.sizeInUse(List.of(SECOND));
+        assertThat(first).isGreaterThan(100_000);
+        assertThat(second).isBetween(1L, 99_999L);
+        assertThat(backend.sizeInUse(TABLES)).isEqualTo(first + second).isLessThanOrEqualTo(backend.sizeInUse());
+    }
+
+    @Test
     void shouldSurviveReopeningAndDefragmentation() {
         byte[] large = new byte[100_000];
         Arrays.fill(large, (byte) 7);

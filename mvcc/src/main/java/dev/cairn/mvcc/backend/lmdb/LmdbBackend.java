@@ -256,6 +256,11 @@ public final class LmdbBackend implements Backend {
     }
 
     @Override
+    public long sizeInUse(List<TableRef> chosen) {
+        return usage.bytes(chosen);
+    }
+
+    @Override
     public BackendStats stats() {
         LmdbEnvironment.Usage used = usage;
         long pages = Math.max(used.pages(), sizeOnDisk() / used.pageBytes());

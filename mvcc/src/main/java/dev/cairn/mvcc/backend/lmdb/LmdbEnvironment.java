@@ -191,11 +191,20 @@ final class LmdbEnvironment {
     /**
      * The pages in use.
      *
+     * @param tablePages the pages of each table, by its ordinal
      * @param mapBytes the maximum size of the file; more than requested if the file was larger already
      */
-    record Usage(long pages, long pageBytes, long mapBytes) {
+    record Usage(long pages, List<Long> tablePages, long pageBytes, long mapBytes) {
         long bytes() {
             return pages * pageBytes;
+        }
+
+        long bytes(List<TableRef> tables) {
+            long sum = 0;
+            for (TableRef table : tables) {
+                sum += tablePages.get(table.ordinal());
+            }
+            return sum * pageBytes;
         }
     }
 
@@ -203,12 +212,15 @@ final class LmdbEnvironment {
     Usage usage() {
         Stat names = env.stat();
         long pages = pages(names);
+        List<Long> tablePages = new ArrayList<>(dbis.size());
         try (Txn<ByteBuffer> txn = env.txnRead()) {
             for (Dbi<ByteBuffer> dbi : dbis) {
-                pages += pages(dbi.stat(txn));
+                long ofTable = pages(dbi.stat(txn));
+                tablePages.add(ofTable);
+                pages += ofTable;
             }
         }
-        return new Usage(pages, names.pageSize, mapBytes);
+        return new Usage(pages, tablePages, names.pageSize, mapBytes);
     }
 
     /** Reserves disk space after the end of the file as of the last commit, see {@link SpareSpace}. */

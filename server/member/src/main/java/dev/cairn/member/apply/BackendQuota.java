@@ -21,27 +21,30 @@ public final class BackendQuota {
 
     private final long limitBytes;
 
-    /** The size at which writes are refused: the quota, or three quarters of the largest file size if that is less. */
-    private final long fullBytes;
+    /** Three quarters of the largest file size. Data and key index together must stay below it. */
+    private final long usableFileBytes;
 
     private final LongSupplier bytesInUse;
+    private final LongSupplier indexBytes;
     private final AtomicBoolean exceeded = new AtomicBoolean();
     private volatile boolean fileTooLarge;
 
     /** @param flagBytes the value of the flag: 0 for the default, negative for no limit */
     public BackendQuota(long flagBytes, LongSupplier bytesInUse) {
-        this(flagBytes, bytesInUse, Long.MAX_VALUE);
+        this(flagBytes, bytesInUse, () -> 0, Long.MAX_VALUE);
     }
 
     /**
      * @param flagBytes the value of the flag: 0 for the default, negative for no limit
+     * @param indexBytes the size of the key index, which takes room in the file but does not count against the limit
      * @param fileBytesMax the largest size of the store's file, with or without a quota. A quarter of it is reserved
      *     for free pages that readers still hold, and for the deletions that free space.
      */
-    public BackendQuota(long flagBytes, LongSupplier bytesInUse, long fileBytesMax) {
+    public BackendQuota(long flagBytes, LongSupplier bytesInUse, LongSupplier indexBytes, long fileBytesMax) {
         this.limitBytes = flagBytes == 0 ? DEFAULT_BYTES : flagBytes;
-        this.fullBytes = Math.min(limitBytes < 0 ? Long.MAX_VALUE : limitBytes, fileBytesMax - fileBytesMax / 4);
+        this.usableFileBytes = fileBytesMax - fileBytesMax / 4;
         this.bytesInUse = bytesInUse;
+        this.indexBytes = indexBytes;
     }
 
     /** The limit as the Status call reports it; negative when there is none. */
@@ -51,7 +54,7 @@ public final class BackendQuota {
 
     /** The size at which writes are refused. It exists even without a quota. */
     long fullBytes() {
-        return fullBytes;
+        return Math.min(limitBytes < 0 ? Long.MAX_VALUE : limitBytes, usableFileBytes - indexBytes.getAsLong());
     }
 
     /** The current size that counts against the limit. */
@@ -71,7 +74,7 @@ public final class BackendQuota {
         } else {
             return true;
         }
-        if (cost == 0 || (!fileTooLarge && bytesInUse.getAsLong() < fullBytes - cost)) {
+        if (cost == 0 || (!fileTooLarge && bytesInUse.getAsLong() < fullBytes() - cost)) {
             return true;
         }
         exceeded.set(true);

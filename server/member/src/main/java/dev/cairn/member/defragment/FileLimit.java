@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
  * Keeps the store's file close to the quota. The quota counts only the pages in use, but a long value needs adjacent
  * pages, so the file can grow although many are free.
  *
- * <p>A file that exceeds the quota by more than an eighth is defragmented, if that frees at least an eighth of the
- * quota. etcd would have raised NOSPACE before. If the copy fails, as on a small disk, the store counts as full until
- * a later attempt or an operator has made the file smaller.
+ * <p>A file that, without its key index, exceeds the quota by more than an eighth is defragmented, if that frees at
+ * least an eighth of the quota. etcd would have raised NOSPACE before. If the copy fails, as on a small disk, the store
+ * counts as full until a later attempt or an operator has made the file smaller.
  *
  * <p>A duty of the flushing thread, so that it sees the file after each flush.
  */
@@ -49,7 +49,8 @@ public final class FileLimit implements Duty {
         if (running) {
             return 0;
         }
-        boolean tooLarge = quota.limitBytes() > 0 && store.sizeOnDisk() - slackBytes > quota.limitBytes();
+        long fileBytes = store.sizeOnDisk() - store.indexBytes();
+        boolean tooLarge = quota.limitBytes() > 0 && fileBytes - slackBytes > quota.limitBytes();
         failed = failed && tooLarge;
         quota.fileTooLarge(failed);
         if (tooLarge && (!failed || nowNanos - retryNanos >= 0) && store.freeBytes() >= slackBytes) {

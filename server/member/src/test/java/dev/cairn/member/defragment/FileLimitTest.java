@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Fragments a real file: long values fill most of the quota, most are deleted, and longer ones follow. */
 class FileLimitTest {
@@ -92,7 +94,7 @@ class FileLimitTest {
     void shouldAcceptWritesOnceShortValuesAreDeletedAndCompacted() throws KvException {
         while (store.overlayBytes() > 0 || quota.hasRoomFor(smallPut)) {
             for (int i = 0; i < 1000 && quota.hasRoomFor(smallPut); i++) {
-                store.put(put("gone/" + new UUID(random.nextLong(), random.nextLong()), 8));
+                store.put(put(randomKey(41), 8));
                 store.applied(++index, 1);
             }
             store.flusher().flush();
@@ -103,6 +105,26 @@ class FileLimitTest {
 
         assertThat(store.sizeInUse()).isGreaterThan(QUOTA);
         assertThat(quota.bytesInUse()).isLessThan(QUOTA * 9 / 10);
+    }
+
+    /** The counts are what etcd 3.7 accepts with this quota. It keeps its index in memory. */
+    @ParameterizedTest
+    @CsvSource({"40, 79500", "400, 16500"})
+    void shouldHoldAsManyShortValuesAsEtcd(int keyBytes, int keys) throws KvException {
+        for (int i = 1; i <= keys; i++) {
+            store.put(put(randomKey(keyBytes), 8));
+            store.applied(++index, 1);
+            if (i % 500 == 0) {
+                store.flusher().flush();
+            }
+        }
+        // The store writes the rest of its index when it closes.
+        store.close();
+        open();
+
+        assertThat(store.sizeOnDisk()).isGreaterThan(QUOTA * 9 / 8);
+        assertThat(store.totalSize()).isLessThan(QUOTA);
+        assertThat(quota.hasRoomFor(smallPut)).isTrue();
     }
 
     @Test
@@ -139,6 +161,12 @@ class FileLimitTest {
         store.scheduleCompaction(store.currentRevision(), null);
         store.applied(++index, 1);
         store.flusher().finishCompactions();
+    }
+
+    private String randomKey(int bytes) {
+        return ("gone/" + new UUID(random.nextLong(), random.nextLong()))
+                .repeat(10)
+                .substring(0, bytes);
     }
 
     private PutRequest put(String key, int bytes) {
