@@ -76,6 +76,8 @@ public record Coverage(List<Range> ranges, List<String> damage) {
     private static Range extended(Range range, Range more) {
         boolean further = more.last() > range.last()
                 || (more.last() == range.last() && more.until().isAfter(range.until()));
-        return further ? new Range(range.first(), range.from(), more.last(), more.until()) : range;
+        // The time of a full backup is rounded up, so later revisions may have an earlier time.
+        Instant until = more.until().isBefore(range.from()) ? range.from() : more.until();
+        return further ? new Range(range.first(), range.from(), more.last(), until) : range;
     }
 }

@@ -10,10 +10,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -92,6 +94,20 @@ class SegmentTest {
             ArchiveException flaw = reader.flaw();
             return new Reading(found, flaw == null ? "" : String.valueOf(flaw.getMessage()));
         }
+    }
+
+    /** The time of a full backup is rounded up, so the revisions after it may have an earlier time. */
+    @Test
+    void shouldNotEndARestorableRangeBeforeItBegins() throws IOException {
+        Instant rounded = Instant.ofEpochMilli(HEADER.created()).plusSeconds(1);
+        BackupDirectory.Segment segment = directory.segments().get(0);
+        var full = new BackupDirectory.Full(
+                top.resolve("full"), rounded, HEADER.after(), 0, OptionalLong.of(segment.line()), segment.timeline());
+
+        Coverage coverage = Coverage.of(new Catalog(List.of(full), List.of(segment)), file -> {}, file -> {});
+
+        long last = groups.get(groups.size() - 1).complete();
+        assertThat(coverage.ranges()).containsExactly(new Coverage.Range(HEADER.after(), rounded, last, rounded));
     }
 
     @Test
