@@ -5,7 +5,6 @@ import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Revocation;
-import dev.cairn.proto.EtcdError;
 import dev.cairn.transport.gateway.HttpOrigin;
 import dev.cairn.transport.net.ListenAddress;
 import io.grpc.Context;
@@ -26,8 +25,6 @@ import org.jspecify.annotations.Nullable;
  * Records calls in the audit, each by an {@link AuditedCall}. Runs inside {@link Caller.Interceptor}. Thread-safe.
  */
 public final class AuditInterceptor implements ServerInterceptor {
-    public static final String BLOCKED = EtcdError.AUDIT_BLOCKED_TEXT;
-
     /** Receives what a {@code LeaseRevoke} in this context has deleted. */
     public static final Context.Key<Consumer<Revocation>> REVOCATIONS =
             Context.keyWithDefault("dev.cairn.revocations", revocation -> {});

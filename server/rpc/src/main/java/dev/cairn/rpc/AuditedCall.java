@@ -9,6 +9,7 @@ import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Revocation;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.transport.gateway.HttpOrigin;
 import io.grpc.Context;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
     private static final String REQUESTED = "REQUESTED";
-    private static final Status BLOCKED = Status.UNAVAILABLE.withDescription(AuditInterceptor.BLOCKED);
+    private static final Status BLOCKED = Status.UNAVAILABLE.withDescription(EtcdError.AUDIT_BLOCKED_TEXT);
 
     private final Credentials credentials = Caller.current().credentials();
     private final AuditLog audit;

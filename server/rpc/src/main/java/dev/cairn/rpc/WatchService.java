@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * of its connection: requests, readiness events and the hub's tasks run there, one at a time.
  */
 public final class WatchService {
-    private static final String AUDIT_BLOCKED = "rpc error: code = Unavailable desc = " + AuditInterceptor.BLOCKED;
+    private static final String AUDIT_BLOCKED = "rpc error: code = Unavailable desc = " + EtcdError.AUDIT_BLOCKED_TEXT;
 
     private static final String NO_ROOM =
             "rpc error: code = ResourceExhausted desc = too many watchers for the memory of this member";

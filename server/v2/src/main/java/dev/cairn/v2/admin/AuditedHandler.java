@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;
@@ -65,7 +66,7 @@ public final class AuditedHandler implements HttpHandler {
         AuditRecord.Action login = loginOf(request, who);
         if (audit.blocks(client, asked.action()) || (login != null && audit.blocks(client, login))) {
             audit.addRefused(AuditRecord.of(client, asked.action(), "HTTP 503"), () -> {});
-            return CompletableFuture.completedFuture(Replies.refusal(503, AuditInterceptor.BLOCKED));
+            return CompletableFuture.completedFuture(Replies.refusal(503, EtcdError.AUDIT_BLOCKED_TEXT));
         }
         CompletableFuture<Void> loginRecorded = new CompletableFuture<>();
         if (login != null && who.kind() != Requester.Kind.USER) {
