@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import dev.cairn.gotext.GoNetErrors;
 import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
 import java.net.ConnectException;
 
@@ -15,9 +16,9 @@ final class Failures {
         return failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException);
     }
 
-    /** The exception's message, or its class name if it has no message. */
+    /** The exception's message in Go's words, or its class name if it has no message. */
     static String text(Throwable failure) {
         String message = failure.getMessage();
-        return message == null || message.isEmpty() ? failure.getClass().getSimpleName() : message;
+        return message == null || message.isEmpty() ? failure.getClass().getSimpleName() : GoNetErrors.of(message);
     }
 }

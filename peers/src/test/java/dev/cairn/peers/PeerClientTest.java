@@ -174,6 +174,17 @@ class PeerClientTest {
     }
 
     @Test
+    void shouldReportARefusedConnectionAsEtcdDoes() throws Exception {
+        ServerSocket closed = listen();
+        closed.close();
+
+        assertThat(client.get(url(closed), "/x", LONG))
+                .failsWithin(LONG)
+                .withThrowableThat()
+                .withMessageEndingWith("dial tcp 127.0.0.1:" + closed.getLocalPort() + ": connect: connection refused");
+    }
+
+    @Test
     void shouldRefuseTooManyRequestsAndFailAllWhenClosed() throws Exception {
         ServerSocket silent = listen();
         List<CompletableFuture<PeerClient.Reply>> replies = new ArrayList<>();

@@ -404,7 +404,7 @@ class DiagnosisTest {
             group.member(0).kill();
             group.member(1).kill();
             group.signal(2, "CONT");
-            awaitFinding(group, 3, "No leader", group.member(2).target() + " knows none", "Connection refused");
+            awaitFinding(group, 3, "No leader", group.member(2).target() + " knows none", "connection refused");
             assertThat(doctor(group).out()).doesNotContain("(..)");
         }
     }

@@ -3,6 +3,7 @@ package dev.cairn.etcdutl;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
+import dev.cairn.gotext.GoNetErrors;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
@@ -29,16 +30,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** The options with which etcdctl reaches a cluster, and calls with them. Confined to the main thread. */
 final class ClusterConnection {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-
-    /** Netty's native transport begins an error with the call that has failed. */
-    private static final Pattern SYSTEM_CALL = Pattern.compile("\\w+\\(\\.\\.\\) failed[^:]*: ");
 
     @Option(
             names = "--endpoints",
@@ -232,8 +229,6 @@ final class ClusterConnection {
             return "the other side has closed the connection";
         }
         String text = cause == null || cause.getMessage() == null ? status.getDescription() : cause.getMessage();
-        return text == null
-                ? status.getCode().name()
-                : SYSTEM_CALL.matcher(text).replaceFirst("");
+        return text == null ? status.getCode().name() : GoNetErrors.of(text);
     }
 }

@@ -9,6 +9,7 @@ import dev.cairn.backup.archive.Group;
 import dev.cairn.backup.archive.Position;
 import dev.cairn.backup.archive.SegmentHeader;
 import dev.cairn.backup.archive.SegmentWriter;
+import dev.cairn.files.FileFailures;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.format.KeyValueFields;
@@ -235,7 +236,7 @@ final class RevisionArchive {
         LOG.atWarn()
                 .setMessage("failed to archive revisions")
                 .addKeyValue("directory", directory.archive())
-                .addKeyValue("error", cause.toString())
+                .addKeyValue("error", FileFailures.text(cause))
                 .log();
         abandonSegment();
         RevisionTail open = tail;

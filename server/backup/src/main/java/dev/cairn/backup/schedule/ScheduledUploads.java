@@ -155,7 +155,7 @@ final class ScheduledUploads implements AutoCloseable {
             LOG.atWarn()
                     .setMessage("failed to upload backups")
                     .addKeyValue("url", settings.url())
-                    .addKeyValue("error", e instanceof IOException ? FileFailures.text(e) : e.toString())
+                    .addKeyValue("error", FileFailures.text(e))
                     .log();
         }
     }
@@ -180,7 +180,7 @@ final class ScheduledUploads implements AutoCloseable {
         try {
             last.get(seconds, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            problem = String.valueOf(e.getCause());
+            problem = FileFailures.text(Objects.requireNonNullElse(e.getCause(), e));
         } catch (TimeoutException e) {
             problem = "not finished after " + seconds + "s";
         }

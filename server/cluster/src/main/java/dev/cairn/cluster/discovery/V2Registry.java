@@ -4,6 +4,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.DiscoveryUrl;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
+import dev.cairn.files.FileFailures;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.member.membership.MemberIdentity;
 import java.io.IOException;
@@ -196,7 +197,7 @@ public final class V2Registry {
         } catch (IOException e) {
             line(LOG.atWarn(), "failed to get from discovery server")
                     .addKeyValue("path", keys.directory() + name)
-                    .addKeyValue("error", e.toString())
+                    .addKeyValue("error", FileFailures.text(e))
                     .log();
             return null;
         }
@@ -221,7 +222,7 @@ public final class V2Registry {
             } catch (IOException e) {
                 unknown = true;
                 line(LOG.atWarn(), "failed to register with the discovery service")
-                        .addKeyValue("error", e.toString())
+                        .addKeyValue("error", FileFailures.text(e))
                         .log();
                 pause("register member itself");
             }
@@ -273,7 +274,7 @@ public final class V2Registry {
             return keys.await("", true, index);
         } catch (IOException e) {
             line(LOG.atWarn(), "failed to watch the discovery service")
-                    .addKeyValue("error", e.toString())
+                    .addKeyValue("error", FileFailures.text(e))
                     .log();
             return null;
         }

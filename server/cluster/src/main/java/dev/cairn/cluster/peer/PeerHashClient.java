@@ -1,5 +1,6 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.files.FileFailures;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -88,9 +90,9 @@ public final class PeerHashClient implements PeerHashes {
                     ? new Reply(HashKvFormat.hashOf(body), null, "")
                     : new Reply(null, failureOf(answer.status(), body), body.strip());
         } catch (ExecutionException e) {
-            return new Reply(null, Failure.UNREACHABLE, String.valueOf(e.getCause()));
+            return new Reply(null, Failure.UNREACHABLE, FileFailures.text(Objects.requireNonNullElse(e.getCause(), e)));
         } catch (IOException e) {
-            return new Reply(null, Failure.UNREACHABLE, e.toString());
+            return new Reply(null, Failure.UNREACHABLE, FileFailures.text(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new Reply(null, Failure.UNREACHABLE, "interrupted");

@@ -26,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /** Both sides of the peer path on which members of Cairn report about themselves. etcd responds with 404. */
 public final class PeerReports implements MemberReports {
@@ -43,9 +42,6 @@ public final class PeerReports implements MemberReports {
 
     /** After the first request, which may open the connection. */
     private static final int TRIPS = 4;
-
-    /** Netty's native transport begins an error with the call that has failed. */
-    private static final Pattern SYSTEM_CALL = Pattern.compile("\\w+\\(\\.\\.\\) failed[^:]*: ");
 
     private final Cluster cluster;
     private final PeerClient client;
@@ -172,9 +168,7 @@ public final class PeerReports implements MemberReports {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         String message = cause.getMessage();
-        return message == null
-                ? cause.getClass().getSimpleName()
-                : SYSTEM_CALL.matcher(message).replaceFirst("");
+        return message == null ? cause.getClass().getSimpleName() : message;
     }
 
     private static MemberOverview silentRow(Member member, Throwable failure, long waitedNanos) {

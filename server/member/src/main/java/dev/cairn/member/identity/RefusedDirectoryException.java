@@ -46,6 +46,7 @@ public final class RefusedDirectoryException extends Exception {
                 + ", etcdctl member add " + config.name() + " --peer-urls="
                 + String.join(",", EtcdUrl.texts(config.initialAdvertisePeerUrls()))
                 + ", then start it with --initial-cluster-state=existing and an empty data directory."
+                + " Skip the first command if the member has been removed already."
                 + " To restore a snapshot, stop all members first and restore each of them."
                 + " See " + Runbook.REPLACE_A_MEMBER.link();
     }

@@ -1,0 +1,25 @@
+package dev.cairn.gotext;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class GoNetErrorsTest {
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "Connection refused: /127.0.0.1:2380 | dial tcp 127.0.0.1:2380: connect: connection refused",
+                "finishConnect(..) failed with error(-111): Connection refused: m1/127.0.0.1:2380"
+                        + " | dial tcp 127.0.0.1:2380: connect: connection refused",
+                "No route to host: /[0:0:0:0:0:0:0:1]:2380 | dial tcp [0:0:0:0:0:0:0:1]:2380: connect: no route to host",
+                "connection timed out after 2000 ms: /127.0.0.1:2380 | dial tcp 127.0.0.1:2380: i/o timeout",
+                "recvAddress(..) failed: Connection reset by peer | Connection reset by peer",
+                "No such file or directory: /run/etcd/m1:2380 | No such file or directory: /run/etcd/m1:2380",
+                "no response from: http://127.0.0.1:2380 | no response from: http://127.0.0.1:2380"
+            })
+    void shouldWordErrorsAsGoDoes(String message, String expected) {
+        assertThat(GoNetErrors.of(message)).isEqualTo(expected);
+    }
+}
