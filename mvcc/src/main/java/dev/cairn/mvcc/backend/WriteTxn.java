@@ -23,6 +23,11 @@ public interface WriteTxn extends ReadTxn {
     /** Deletes the key. Returns whether it existed. */
     boolean delete(TableRef table, byte[] key);
 
+    /** The bytes that stay unused after a value of this length, because it takes whole pages of its own. */
+    default int paddingBytes(int keyBytes, int valueBytes) {
+        return 0;
+    }
+
     /**
      * Makes all changes durable and visible atomically. The transaction ends whether or not this succeeds.
      *

@@ -9,10 +9,10 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.WriteTxn;
-import dev.cairn.mvcc.format.DictionaryTable;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionRecord;
+import dev.cairn.mvcc.format.RevisionTotals;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
@@ -325,16 +325,16 @@ public final class Compactor {
         try (WriteTxn txn = state.backend().write()) {
             FailPoint.COMPACT_AFTER_ACQUIRED_BATCH_TX_LOCK.hit();
             List<Candidate> batch = candidates(txn, current, firstPinned);
-            DictionaryTable dictionaries = DictionaryTable.read(txn);
+            RevisionTotals totals = new RevisionTotals(txn);
             long removed = 0;
             for (Candidate candidate : batch) {
-                removed += remove(txn, dictionaries, candidate, current.request.revision());
+                removed += remove(txn, totals, candidate, current.request.revision());
                 ByteString deleted = candidate.tombstoneKey();
                 if (deleted != null && candidate.revision().main() == current.request.revision()) {
                     current.keptTombstoneBytes += deleted.size() + TOMBSTONE_BYTES;
                 }
             }
-            dictionaries.write(txn);
+            totals.write();
             current.removed += removed;
             boolean completed = batch.size() < batchMax && firstPinned > current.request.revision();
             if (completed) {
@@ -353,7 +353,7 @@ public final class Compactor {
             if (completed || removed > 0) {
                 FailPoint.COMPACT_BEFORE_COMMIT_BATCH.hit();
                 txn.commit();
-                state.refreshSavedBytes();
+                state.refreshTotals();
                 FailPoint.COMPACT_AFTER_COMMIT_BATCH.hit();
                 meter.onCompactionStep(System.nanoTime() - started, removed);
             }
@@ -387,18 +387,18 @@ public final class Compactor {
         return batch;
     }
 
-    private static long remove(WriteTxn txn, DictionaryTable dictionaries, Candidate candidate, long compacted) {
+    private static long remove(WriteTxn txn, RevisionTotals totals, Candidate candidate, long compacted) {
         long removed = 0;
         Revision previous = candidate.previous();
         if (previous != null) {
             // In a store of format 1 every version is a milestone, and all have step 0.
             boolean milestone = Layout.isAfterMilestone(candidate.step()) || Layout.isMilestone(candidate.step());
-            removed += removeRevision(txn, dictionaries, candidate.id(), previous, milestone);
+            removed += removeRevision(txn, totals, candidate.id(), previous, milestone);
         }
         ByteString key = candidate.tombstoneKey();
         if (key != null && candidate.revision().main() < compacted) {
             removed += removeRevision(
-                    txn, dictionaries, candidate.id(), candidate.revision(), Layout.isMilestone(candidate.step()));
+                    txn, totals, candidate.id(), candidate.revision(), Layout.isMilestone(candidate.step()));
             ByteBuffer entry = ReadView.IDX.get(txn, key);
             if (entry != null && KeyState.revisionAt(entry).equals(candidate.revision())) {
                 ReadView.IDX.delete(txn, key);
@@ -408,11 +408,11 @@ public final class Compactor {
     }
 
     private static long removeRevision(
-            WriteTxn txn, DictionaryTable dictionaries, Revision id, Revision revision, boolean milestone) {
+            WriteTxn txn, RevisionTotals totals, Revision id, Revision revision, boolean milestone) {
         if (milestone) {
             txn.delete(Layout.HIST, Layout.histKey(id, revision));
         }
-        return dictionaries.deleteRevision(txn, revision) ? 1 : 0;
+        return totals.delete(revision) ? 1 : 0;
     }
 
     private void finish(Run completed) {

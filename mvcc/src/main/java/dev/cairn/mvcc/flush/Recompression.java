@@ -119,7 +119,7 @@ final class Recompression {
                 txn.commit();
             }
         }
-        state.refreshSavedBytes();
+        state.refreshTotals();
         return position != null;
     }
 

@@ -268,7 +268,7 @@ public final class StoreFlusher implements Flusher {
         countEntryStep();
         unfinished = true;
         unfinishedRevision = part.changes().lastMain();
-        state.refreshSavedBytes();
+        state.refreshTotals();
         state.overlay().drop();
     }
 
@@ -543,7 +543,7 @@ public final class StoreFlusher implements Flusher {
         unfinished = false;
         durableRevision = Math.max(
                 durableRevision, Math.max(unfinishedRevision, frozen.changes().lastMain()));
-        state.refreshSavedBytes();
+        state.refreshTotals();
         state.overlay().drop();
         OverlayGeneration.Applied applied = frozen.applied();
         if (applied != null) {

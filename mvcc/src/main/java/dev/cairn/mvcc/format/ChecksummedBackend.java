@@ -255,6 +255,11 @@ public final class ChecksummedBackend extends ForwardingBackend {
         }
 
         @Override
+        public int paddingBytes(int keyBytes, int valueBytes) {
+            return txn.paddingBytes(keyBytes, valueBytes + CHECKSUM_BYTES);
+        }
+
+        @Override
         public boolean delete(TableRef table, byte[] key) {
             writeChecksum();
             return txn.delete(table, key);

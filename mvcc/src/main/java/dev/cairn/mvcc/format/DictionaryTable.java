@@ -1,7 +1,6 @@
 package dev.cairn.mvcc.format;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
@@ -111,18 +110,8 @@ public final class DictionaryTable {
         }
     }
 
-    /** Deletes a record of {@code rev} and counts it as removed. Returns whether it existed. */
-    public boolean deleteRevision(WriteTxn txn, Revision revision) {
-        byte[] key = Layout.revisionKey(revision);
-        ByteBuffer record = savedBytes.isEmpty() ? null : txn.get(Layout.REV, key);
-        if (record != null) {
-            removed(RevisionRecord.stored(record));
-        }
-        return txn.delete(Layout.REV, key);
-    }
-
     /** Writes the changes and deletes unused dictionaries. Returns whether there were changes. */
-    public boolean write(WriteTxn txn) {
+    boolean write(WriteTxn txn) {
         if (!changed) {
             return false;
         }

@@ -98,6 +98,9 @@ public final class Layout {
     /** See {@link DictionaryTable}; absent until a value is compressed. */
     static final byte[] STORE_DICTIONARIES = "dictionaries".getBytes(StandardCharsets.US_ASCII);
 
+    /** See {@link RevisionTotals}; absent until a record has padding. */
+    static final byte[] STORE_PADDING = "padding".getBytes(StandardCharsets.US_ASCII);
+
     private static final byte[] STORE_DICTIONARY = "dictionary/".getBytes(StandardCharsets.US_ASCII);
 
     /** Prefix of the records that {@code PartialEntryCleanup} needs while a log entry is only partly in the backend. */

@@ -52,7 +52,8 @@ public final class RevisionWriter implements AutoCloseable {
 
     /** Starts the writes of one transaction. */
     public Batch begin(WriteTxn txn) {
-        DictionaryTable dictionaries = DictionaryTable.read(txn);
+        RevisionTotals totals = new RevisionTotals(txn);
+        DictionaryTable dictionaries = totals.dictionaries();
         if (dictionaries.current() != Dictionary.NONE.id()
                 && dictionaries.current() != compressor.dictionary().id()) {
             // The store was opened or received with a dictionary. Training would slow a member that is catching up.
@@ -61,35 +62,37 @@ public final class RevisionWriter implements AutoCloseable {
         if (pending != null && !dictionaries.isFull()) {
             dictionaries.select(txn, pending);
         }
-        return begin(txn, dictionaries);
+        return begin(txn, totals);
     }
 
     /** As {@link #begin(WriteTxn)}, but uses this dictionary from now on, and forgets all samples. */
     public Batch beginWith(WriteTxn txn, Dictionary dictionary) {
-        DictionaryTable dictionaries = DictionaryTable.read(txn);
+        RevisionTotals totals = new RevisionTotals(txn);
+        DictionaryTable dictionaries = totals.dictionaries();
         dictionaries.select(txn, dictionary);
         trainer.clear();
         samplingInterval = 1;
-        return begin(txn, dictionaries);
+        return begin(txn, totals);
     }
 
-    private Batch begin(WriteTxn txn, DictionaryTable dictionaries) {
+    private Batch begin(WriteTxn txn, RevisionTotals totals) {
         pending = null;
-        if (compressor.dictionary().id() != dictionaries.current()) {
+        long current = totals.dictionaries().current();
+        if (compressor.dictionary().id() != current) {
             compressor.close();
-            compressor = new Compressor(DictionaryTable.load(txn, dictionaries.current(), failure));
+            compressor = new Compressor(DictionaryTable.load(txn, current, failure));
         }
-        return new Batch(txn, dictionaries);
+        return new Batch(txn, totals);
     }
 
     /** The writes of one transaction. Call {@link #finish} before the commit. */
     public final class Batch {
         private final WriteTxn txn;
-        private final DictionaryTable dictionaries;
+        private final RevisionTotals totals;
 
-        private Batch(WriteTxn txn, DictionaryTable dictionaries) {
+        private Batch(WriteTxn txn, RevisionTotals totals) {
             this.txn = txn;
-            this.dictionaries = dictionaries;
+            this.totals = totals;
         }
 
         /** Writes a version that is newer than all stored ones. */
@@ -97,16 +100,21 @@ public final class RevisionWriter implements AutoCloseable {
             byte[] key = Layout.revisionKey(version.revision());
             ByteBuffer compressed = compresses ? compressor.compress(version.keyValue()) : null;
             if (compressed == null) {
-                RevisionRecord.encode(version, txn.append(Layout.REV, key, RevisionRecord.bytes(version)));
+                RevisionRecord.encode(version, append(key, RevisionRecord.bytes(version)));
                 return;
             }
-            dictionaries.added(compressed);
-            ByteBuffer to = txn.append(Layout.REV, key, RevisionRecord.headBytes(version) + compressed.remaining());
+            totals.dictionaries().added(compressed);
+            ByteBuffer to = append(key, RevisionRecord.headBytes(version) + compressed.remaining());
             RevisionRecord.encodeHead(version, to);
             to.put(compressed);
             if (compressedValues++ % samplingInterval == 0) {
                 trainer.add(version.keyValue());
             }
+        }
+
+        private ByteBuffer append(byte[] key, int recordBytes) {
+            totals.added(recordBytes);
+            return txn.append(Layout.REV, key, recordBytes);
         }
 
         /** Writes an existing record again, with the current dictionary. */
@@ -120,9 +128,10 @@ public final class RevisionWriter implements AutoCloseable {
             if (after.equals(before)) {
                 return;
             }
-            dictionaries.removed(before);
-            dictionaries.added(after);
             byte[] head = new byte[before.position()];
+            totals.removed(record);
+            totals.added(head.length + after.remaining());
+            totals.dictionaries().added(after);
             record.get(0, head);
             txn.reserve(Layout.REV, key, head.length + after.remaining())
                     .put(head)
@@ -131,7 +140,7 @@ public final class RevisionWriter implements AutoCloseable {
 
         /** Returns whether the batch has changed a dictionary or a compressed record. */
         public boolean finish() {
-            return dictionaries.write(txn);
+            return totals.write();
         }
     }
 

@@ -430,6 +430,11 @@ public final class BufferedIndex extends ForwardingBackend {
         }
 
         @Override
+        public int paddingBytes(int keyBytes, int valueBytes) {
+            return txn.paddingBytes(keyBytes, valueBytes);
+        }
+
+        @Override
         public ByteBuffer append(TableRef table, byte[] key, int valueBytes) {
             state.current().revisionBytes += valueBytes;
             return txn.append(table, key, valueBytes);

@@ -6,10 +6,10 @@ import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.WriteTxn;
-import dev.cairn.mvcc.format.DictionaryTable;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionRecord;
+import dev.cairn.mvcc.format.RevisionTotals;
 import dev.cairn.mvcc.format.Version;
 import dev.cairn.mvcc.overlay.OverlayGeneration;
 import dev.cairn.mvcc.view.ReadView;
@@ -90,9 +90,9 @@ public final class PartialEntryCleanup {
                     return;
                 }
                 long firstMain = first.getLong(0);
-                DictionaryTable dictionaries = DictionaryTable.read(txn);
-                more = rollBackSome(txn, dictionaries, firstMain, versionsAtOnce);
-                dictionaries.write(txn);
+                RevisionTotals totals = new RevisionTotals(txn);
+                more = rollBackSome(txn, totals, firstMain, versionsAtOnce);
+                totals.write();
                 if (!more) {
                     finish(txn);
                 }
@@ -101,7 +101,7 @@ public final class PartialEntryCleanup {
         }
     }
 
-    private static boolean rollBackSome(WriteTxn txn, DictionaryTable dictionaries, long first, int versionsAtOnce) {
+    private static boolean rollBackSome(WriteTxn txn, RevisionTotals totals, long first, int versionsAtOnce) {
         for (int i = 0; i < versionsAtOnce; i++) {
             Revision revision;
             RevisionRecord record;
@@ -113,7 +113,7 @@ public final class PartialEntryCleanup {
                 record = RevisionRecord.decode(revision, cursor.value());
             }
             restoreIndex(txn, revision, record);
-            dictionaries.deleteRevision(txn, revision);
+            totals.delete(revision);
         }
         return true;
     }

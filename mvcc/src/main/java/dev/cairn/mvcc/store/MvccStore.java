@@ -714,16 +714,16 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /**
      * The size that counts against the quota, in bytes: the pages in use after the last flush, the changes that
      * are not flushed yet, and {@link #savedBytes}. Values count with their full length, as they do in a snapshot.
-     * The key index does not count, because etcd has none in its file, and its data must fit under the same quota.
+     * The {@link #overheadBytes} do not count, because etcd's data must fit under the same quota.
      */
     public long sizeInUse() {
         state.checkOpen();
-        return state.backend().sizeInUse(Layout.DATA_TABLES)
+        return Math.max(0, state.backend().sizeInUse(Layout.DATA_TABLES) - state.paddingBytes())
                 + savedBytes()
                 + state.overlay().view().bytes();
     }
 
-    /** The size that the file would have without compression and key index, and with the unflushed changes. */
+    /** The size that the file would have without compression and overhead, and with the unflushed changes. */
     public long totalSize() {
         return sizes().totalBytes();
     }
@@ -731,7 +731,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /** {@link #totalSize} and {@link #sizeInUse} of one moment. As in etcd, the first is never below the second. */
     public StoreSizes sizes() {
         long inUse = sizeInUse();
-        return new StoreSizes(Math.max(sizeOnDisk() - indexBytes() + savedBytes(), inUse), inUse);
+        return new StoreSizes(Math.max(sizeOnDisk() - overheadBytes() + savedBytes(), inUse), inUse);
     }
 
     /**
@@ -742,9 +742,9 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return Math.max(0, sizeInUse() - compactor.keptTombstoneBytes());
     }
 
-    /** The size of the key index in the backend's file, in bytes. Thread-safe. */
-    public long indexBytes() {
-        return state.backend().sizeInUse(Layout.INDEX_TABLES);
+    /** What the backend's file has and etcd's does not: the key index, and the padding of long records. Thread-safe. */
+    public long overheadBytes() {
+        return state.backend().sizeInUse(Layout.INDEX_TABLES) + state.paddingBytes();
     }
 
     /** Whether a compaction waits for a reader that needs what it would remove. Thread-safe. */

@@ -9,6 +9,7 @@ import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.format.DictionaryTable;
 import dev.cairn.mvcc.format.RevisionReader;
+import dev.cairn.mvcc.format.RevisionTotals;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.index.BufferedIndex;
 import dev.cairn.mvcc.index.KeyCounts;
@@ -42,8 +43,9 @@ public final class StoreState {
     private volatile long compacted;
     private volatile long keys;
 
-    /** Written under the flusher's lock. */
+    // Written under the flusher's lock.
     private volatile long savedBytes;
+    private volatile long paddingBytes;
 
     private volatile boolean closed;
 
@@ -56,7 +58,7 @@ public final class StoreState {
         this.compacted = compacted;
         this.keys = keys;
         this.revisions = new RevisionReader(failure);
-        refreshSavedBytes();
+        refreshTotals();
     }
 
     private Base emptyBase(BufferedIndex backend) {
@@ -92,7 +94,7 @@ public final class StoreState {
         pins.breakAll();
         base = emptyBase(newer);
         publish(newCurrent, newKeys);
-        refreshSavedBytes();
+        refreshTotals();
         return before;
     }
 
@@ -105,10 +107,16 @@ public final class StoreState {
         return savedBytes;
     }
 
+    /** See {@link RevisionTotals}. */
+    public long paddingBytes() {
+        return paddingBytes;
+    }
+
     /** Called after each commit that changes the table {@code rev}. */
-    public void refreshSavedBytes() {
+    public void refreshTotals() {
         try (ReadTxn txn = backend().read()) {
             savedBytes = DictionaryTable.read(txn).savedBytes();
+            paddingBytes = RevisionTotals.paddingBytes(txn);
         }
     }
 

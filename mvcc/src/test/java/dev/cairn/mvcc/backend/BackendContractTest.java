@@ -17,6 +17,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The contract that every backend must fulfil. */
 @Timeout(60)
@@ -130,6 +132,25 @@ public abstract class BackendContractTest {
             assertThat(text(cursor.value())).isEqualTo("2");
             assertThat(cursor.next()).isFalse();
         }
+    }
+
+    /** Without their padding, long values take their length and a little more, however they fall into pages. */
+    @ParameterizedTest
+    @ValueSource(ints = {2030, 2100, 4080, 4081, 8200, 100_000})
+    void shouldTellThePaddingOfLongValues(int valueBytes) {
+        int values = 500;
+        long padding = 0;
+        try (WriteTxn txn = backend.write()) {
+            for (int i = 0; i < values; i++) {
+                txn.append(FIRST, ByteBuffer.allocate(4).putInt(i).array(), valueBytes)
+                        .put(new byte[valueBytes]);
+                padding += txn.paddingBytes(4, valueBytes);
+            }
+            txn.commit();
+        }
+
+        assertThat((backend.sizeInUse(List.of(FIRST)) - padding) / values - valueBytes)
+                .isBetween(0L, 100L);
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
+import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ForwardingBackend;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.backend.WriteTxn;
@@ -141,6 +142,30 @@ class CompressedStoreTest {
         assertThat(store.sizeInUse()).isBetween(bytes, bytes * 11 / 10);
         assertThat(store.totalSize()).isGreaterThan(store.sizeInUse());
         assertContent();
+    }
+
+    /** The values are half noise, so they stay long, and have another length with each dictionary. */
+    @Test
+    void shouldKeepThePaddingExactThroughCompactionAndDefragmentation() throws KvException {
+        putAll(1);
+        for (int i = 0; i < 300; i++) {
+            byte[] noise = new byte[2000 + random.nextInt(8000)];
+            random.nextBytes(noise);
+            put(i % 200, ByteString.copyFrom(Arrays.copyOf(noise, noise.length * (1 + i % 2))));
+        }
+        compact();
+        store.defragment();
+        reopen();
+
+        long padding = 0;
+        try (WriteTxn txn = StoreInternals.state(store).backend().write();
+                Cursor cursor = txn.cursor(Layout.REV)) {
+            for (boolean more = cursor.first(); more; more = cursor.next()) {
+                padding +=
+                        txn.paddingBytes(Layout.REVISION_BYTES, cursor.value().remaining());
+            }
+        }
+        assertThat(StoreInternals.state(store).paddingBytes()).isPositive().isEqualTo(padding);
     }
 
     @Test

@@ -59,7 +59,7 @@ public final class StateMachine {
         quota = new BackendQuota(
                 config.quotaBackendBytes(),
                 store::chargedBytes,
-                store::indexBytes,
+                store::overheadBytes,
                 store.backendStats().mapBytes());
         QuotaNotice.write(quota, config.quotaIsDefault());
         spaceLimits = List.of(

@@ -250,6 +250,10 @@ public final class LmdbBackend implements Backend {
         }
     }
 
+    int pageBytes() {
+        return (int) usage.pageBytes();
+    }
+
     @Override
     public long sizeInUse() {
         return usage.bytes();

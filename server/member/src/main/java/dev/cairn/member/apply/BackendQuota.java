@@ -21,11 +21,11 @@ public final class BackendQuota {
 
     private final long limitBytes;
 
-    /** Three quarters of the largest file size. Data and key index together must stay below it. */
+    /** Three quarters of the largest file size. Data and overhead together must stay below it. */
     private final long usableFileBytes;
 
     private final LongSupplier bytesInUse;
-    private final LongSupplier indexBytes;
+    private final LongSupplier overheadBytes;
     private final AtomicBoolean exceeded = new AtomicBoolean();
     private volatile boolean fileTooLarge;
 
@@ -36,15 +36,15 @@ public final class BackendQuota {
 
     /**
      * @param flagBytes the value of the flag: 0 for the default, negative for no limit
-     * @param indexBytes the size of the key index, which takes room in the file but does not count against the limit
+     * @param overheadBytes what takes room in the file but does not count against the limit
      * @param fileBytesMax the largest size of the store's file, with or without a quota. A quarter of it is reserved
      *     for free pages that readers still hold, and for the deletions that free space.
      */
-    public BackendQuota(long flagBytes, LongSupplier bytesInUse, LongSupplier indexBytes, long fileBytesMax) {
+    public BackendQuota(long flagBytes, LongSupplier bytesInUse, LongSupplier overheadBytes, long fileBytesMax) {
         this.limitBytes = flagBytes == 0 ? DEFAULT_BYTES : flagBytes;
         this.usableFileBytes = fileBytesMax - fileBytesMax / 4;
         this.bytesInUse = bytesInUse;
-        this.indexBytes = indexBytes;
+        this.overheadBytes = overheadBytes;
     }
 
     /** The limit as the Status call reports it; negative when there is none. */
@@ -54,7 +54,7 @@ public final class BackendQuota {
 
     /** The size at which writes are refused. It exists even without a quota. */
     long fullBytes() {
-        return Math.min(limitBytes < 0 ? Long.MAX_VALUE : limitBytes, usableFileBytes - indexBytes.getAsLong());
+        return Math.min(limitBytes < 0 ? Long.MAX_VALUE : limitBytes, usableFileBytes - overheadBytes.getAsLong());
     }
 
     /** The current size that counts against the limit. */

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Keeps the store's file close to the quota. The quota counts only the pages in use, but a long value needs adjacent
  * pages, so the file can grow although many are free.
  *
- * <p>A file that, without its key index, exceeds the quota by more than an eighth is defragmented, if that frees at
+ * <p>A file that, without its overhead, exceeds the quota by more than an eighth is defragmented, if that frees at
  * least an eighth of the quota. etcd would have raised NOSPACE before. If the copy fails, as on a small disk, the store
  * counts as full until a later attempt or an operator has made the file smaller.
  *
@@ -49,7 +49,7 @@ public final class FileLimit implements Duty {
         if (running) {
             return 0;
         }
-        long fileBytes = store.sizeOnDisk() - store.indexBytes();
+        long fileBytes = store.sizeOnDisk() - store.overheadBytes();
         boolean tooLarge = quota.limitBytes() > 0 && fileBytes - slackBytes > quota.limitBytes();
         failed = failed && tooLarge;
         quota.fileTooLarge(failed);

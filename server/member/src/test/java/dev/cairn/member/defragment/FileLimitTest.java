@@ -107,12 +107,12 @@ class FileLimitTest {
         assertThat(quota.bytesInUse()).isLessThan(QUOTA * 9 / 10);
     }
 
-    /** The counts are what etcd 3.7 accepts with this quota. It keeps its index in memory. */
+    /** The counts are what etcd 3.7 accepts with this quota. It keeps its index in memory, and pads less. */
     @ParameterizedTest
-    @CsvSource({"40, 79500", "400, 16500"})
-    void shouldHoldAsManyShortValuesAsEtcd(int keyBytes, int keys) throws KvException {
+    @CsvSource({"40, 8, 79500", "400, 8, 16500", "60, 4100, 1300", "60, 8200, 800"})
+    void shouldHoldAsManyKeysAsEtcd(int keyBytes, int valueBytes, int keys) throws KvException {
         for (int i = 1; i <= keys; i++) {
-            store.put(put(randomKey(keyBytes), 8));
+            store.put(put(randomKey(keyBytes), valueBytes));
             store.applied(++index, 1);
             if (i % 500 == 0) {
                 store.flusher().flush();
@@ -124,6 +124,7 @@ class FileLimitTest {
 
         assertThat(store.sizeOnDisk()).isGreaterThan(QUOTA * 9 / 8);
         assertThat(store.totalSize()).isLessThan(QUOTA);
+        assertThat(store.sizeInUse()).isGreaterThan((long) keys * (keyBytes + valueBytes));
         assertThat(quota.hasRoomFor(smallPut)).isTrue();
     }
 

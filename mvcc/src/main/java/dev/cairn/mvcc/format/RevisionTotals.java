@@ -1,0 +1,71 @@
+package dev.cairn.mvcc.format;
+
+import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.backend.WriteTxn;
+import java.nio.ByteBuffer;
+
+/**
+ * The totals that the store keeps of the records in {@code rev}: what compression saves, and their padding. Read at the
+ * start of a transaction that adds or removes records, and written at its end. Confined to the transaction's thread.
+ *
+ * <p><b>Padding</b> is the unused end of the last page of a long record. etcd wastes less of it, so it must not count
+ * against the quota. For example, a value of 4,100 bytes takes two pages here, and one and a half in etcd.
+ *
+ * <p>An earlier build does not count the padding of the records that it writes. The total is then too low, and stays at
+ * zero when those records are removed. A received or restored snapshot makes it exact again.
+ */
+public final class RevisionTotals {
+    private final WriteTxn txn;
+    private final DictionaryTable dictionaries;
+    private final long storedPaddingBytes;
+    private long paddingBytes;
+
+    public RevisionTotals(WriteTxn txn) {
+        this.txn = txn;
+        this.dictionaries = DictionaryTable.read(txn);
+        this.storedPaddingBytes = paddingBytes(txn);
+        this.paddingBytes = storedPaddingBytes;
+    }
+
+    /** The padding of all records together. */
+    public static long paddingBytes(ReadTxn txn) {
+        ByteBuffer encoded = txn.get(Layout.STORE, Layout.STORE_PADDING);
+        return encoded == null ? 0 : encoded.getLong();
+    }
+
+    DictionaryTable dictionaries() {
+        return dictionaries;
+    }
+
+    /** Counts the padding of a new record of this length. */
+    void added(int recordBytes) {
+        paddingBytes += txn.paddingBytes(Layout.REVISION_BYTES, recordBytes);
+    }
+
+    /** Stops counting a record that is about to be deleted or replaced. */
+    void removed(ByteBuffer record) {
+        paddingBytes = Math.max(0, paddingBytes - txn.paddingBytes(Layout.REVISION_BYTES, record.limit()));
+        dictionaries.removed(RevisionRecord.stored(record));
+    }
+
+    /** Deletes a record of {@code rev} and counts it as removed. Returns whether it existed. */
+    public boolean delete(Revision revision) {
+        byte[] key = Layout.revisionKey(revision);
+        // A store of short values does without the read.
+        ByteBuffer record = paddingBytes == 0 && dictionaries.savedBytes() == 0 ? null : txn.get(Layout.REV, key);
+        if (record != null) {
+            removed(record);
+        }
+        return txn.delete(Layout.REV, key);
+    }
+
+    /** Writes the totals. Returns whether they have changed. */
+    public boolean write() {
+        boolean paddingChanged = paddingBytes != storedPaddingBytes;
+        if (paddingChanged) {
+            txn.put(Layout.STORE, Layout.STORE_PADDING, Layout.longBytes(paddingBytes));
+        }
+        return dictionaries.write(txn) || paddingChanged;
+    }
+}
