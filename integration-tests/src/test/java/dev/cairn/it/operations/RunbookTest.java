@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -191,7 +192,9 @@ class RunbookTest {
                 machine -> shown.add(
                         Long.valueOf(run("restore", 0, machine).success().replaceAll("\\D", ""))));
         machines.forEach(
-                machine -> machine.export("SEEN", Collections.max(shown).toString()));
+                // An operator may copy the value of a metric, which has an exponent.
+                machine ->
+                        machine.export("SEEN", String.format(Locale.ROOT, "%.15e", (double) Collections.max(shown))));
         // One machine gets a damaged copy first, and another has a new disk.
         shell(a, "head -c -32 $BACKUP >damaged.db; head -c 32 /dev/zero >>damaged.db");
         a.export("BACKUP", "damaged.db");

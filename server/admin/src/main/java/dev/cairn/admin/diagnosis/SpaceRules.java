@@ -153,7 +153,7 @@ final class SpaceRules {
         List<String> facts = new ArrayList<>();
         long surplus = 0;
         for (var group : usage.getGroupsList()) {
-            facts.add((group.getPrefix().isEmpty() ? "keys without a slash" : KeyText.of(group.getPrefix())) + ": "
+            facts.add((group.getPrefix().isEmpty() ? "(no separator)" : KeyText.of(group.getPrefix())) + ": "
                     + HumanBytes.text(group.getBytes()) + " in " + group.getKeys()
                     + (group.getKeys() == 1 ? " key" : " keys") + ", and "
                     + HumanBytes.text(group.getHistoryBytes()) + " of history");

@@ -259,9 +259,13 @@ public final class StoreRecovery {
         String cause = ofDatabase > ofStore
                 ? "etcd has used this data directory since the store was created"
                 : "the database was restored or copied into this data directory";
+        String advice = ofDatabase > ofStore
+                ? ". If etcd was the last to run here, that is the database: move " + lmdb + " away"
+                : ". If Cairn was the last to run here, and the log was not replaced, that is the store: move "
+                        + database + " away";
         return Optional.of("database " + database + " has applied index " + ofDatabase + ", but the store in " + lmdb
                 + " has " + ofStore + ": " + cause + "; keep the one that belongs to the log in " + wal
-                + ", and move the other away");
+                + ", and move the other away" + advice);
     }
 
     /** The file was imported once when it arrived, so content that cannot be imported now has been damaged since. */
