@@ -122,7 +122,7 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldNotReplaceAMemberWhileTheLeaderDiffers() throws KvException {
-        try (Group group = found("--snapshot-count=10", "--snapshot-catchup-entries=5")) {
+        try (Group group = found("--repair-empty-data-dir", "--snapshot-count=10", "--snapshot-catchup-entries=5")) {
             for (int i = 0; i < 30; i++) {
                 group.ctlUntilDone(0, "put", "key", "value");
             }
