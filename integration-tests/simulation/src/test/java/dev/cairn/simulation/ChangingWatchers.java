@@ -203,7 +203,7 @@ final class ChangingWatchers {
         private boolean isUndisturbed() {
             return request.getStartRevision() == 0
                     && !hadEvents
-                    && !Objects.requireNonNull(stream).hasSeenSnapshot();
+                    && !Objects.requireNonNull(stream).mayBeCutOff();
         }
 
         @Override

@@ -191,9 +191,9 @@ final class MemberChecks {
         return tooLarge ? "bounds: the file of " + machine + " has outgrown the quota" : null;
     }
 
-    /** The number of snapshots that this process has installed. */
-    int installed() {
-        return snapshots;
+    /** Grows whenever the process may cut off responses: it installs a snapshot, or its quota needs the room. */
+    long cutOffs() {
+        return snapshots + store.droppedReaders();
     }
 
     /** A digest of all changes of the keys. */

@@ -101,8 +101,8 @@ enum PlantedBugs {
         }
     }),
 
-    /** The applied index is durable, but the last changes are not. */
-    APPLIED_INDEX_AHEAD("state machine safety", () -> new PlantedBug() {
+    /** The applied index is durable, but the last changes are not. The model notices that at the next start. */
+    APPLIED_INDEX_AHEAD("state: ", () -> new PlantedBug() {
         @Override
         MvccStore onStore(MvccStore found, long commit, Supplier<MvccStore> reopen) {
             AppliedState applied = found.appliedState();
@@ -146,8 +146,25 @@ enum PlantedBugs {
         }
     }),
 
-    /** A membership change takes effect before it is committed. */
-    CONFIGURATION_BEFORE_COMMIT("commitment", () -> new PlantedBug() {
+    /** A leader takes the acknowledgement of one follower for that of all. */
+    COMMITTED_WITHOUT_QUORUM("commitment", () -> new PlantedBug() {
+        private final TreeSet<Long> members = new TreeSet<>();
+
+        @Override
+        List<Message> onReceive(long to, Message message) {
+            members.add(to);
+            if (message.type() != MessageType.APP_RESP || message.reject()) {
+                return List.of(message);
+            }
+            return members.stream()
+                    .filter(member -> member != to)
+                    .map(member -> message.toBuilder().from(member).build())
+                    .toList();
+        }
+    }),
+
+    /** A membership change takes effect before it is committed, and stays if its entry is replaced. */
+    CONFIGURATION_BEFORE_COMMIT("agreement", () -> new PlantedBug() {
         @Override
         boolean reconfiguresEarly() {
             return true;

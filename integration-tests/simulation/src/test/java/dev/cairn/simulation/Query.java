@@ -33,7 +33,7 @@ final class Query {
     private final Request.Range range;
     private final RangeRequest.Builder request;
     private final long keptBytesMax;
-    private final int installed;
+    private final long cutOffs;
     private final List<KeyValue> found = new ArrayList<>();
 
     Query(SimMember.Process member, SimMember.World world) {
@@ -41,7 +41,7 @@ final class Query {
         scheduler = world.scheduler();
         random = scheduler.random();
         journal = world.journal();
-        installed = member.checks.installed();
+        cutOffs = member.checks.cutOffs();
         range = random.nextBoolean()
                 ? new Request.Range(SimClient.ALL_KEYS, SimClient.ALL_KEYS_END)
                 : world.options().workload().keys().anyRange(random);
@@ -120,8 +120,8 @@ final class Query {
             try (result) {
                 found.addAll(rest(result.deferred()));
             } catch (KvException e) {
-                // No compaction breaks off a response; only a snapshot does.
-                if (member.checks.installed() == installed) {
+                // Only a snapshot or the lack of room under the quota may break off a response.
+                if (member.checks.cutOffs() == cutOffs) {
                     throw new AssertionError("read: the response to " + this + " breaks off", e);
                 }
                 return;

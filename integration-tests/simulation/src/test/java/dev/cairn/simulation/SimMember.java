@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.config.ServerConfig;
@@ -1382,13 +1383,15 @@ final class SimMember implements SimNetwork.Host {
         }
 
         private void reconfigureEarly(List<Entry> entries) {
-            if (bug.reconfiguresEarly()) {
+            if (bug.reconfiguresEarly() && apply.appliedIndex() > 0) {
+                // The Raft loop trims its log by the reported index, so the report names an entry that is applied.
+                Entry applied = new Entry(0, apply.appliedIndex(), EntryType.NORMAL, ByteString.EMPTY);
                 for (Entry entry : entries) {
                     if (entry.type() == EntryType.CONF_CHANGE) {
                         ConfChange change = ConfChangeFormat.decode(entry.data());
                         inbox.applied(
                                 Message.builder(MessageType.STORAGE_APPLY)
-                                        .entries(List.of(entry))
+                                        .entries(List.of(applied))
                                         .build(),
                                 List.of(change));
                     }

@@ -28,7 +28,7 @@ final class SimWatchStream implements WatchOutput {
     private final ArrayDeque<WatchRequest> unread = new ArrayDeque<>();
     private final long blockedNanosMax;
     private final int blocksOneIn;
-    private final int installedBefore;
+    private final long cutOffsBefore;
     private final WatchResponse.Builder fragments = WatchResponse.newBuilder();
     private int tasks;
     private int unansweredCreates;
@@ -45,7 +45,7 @@ final class SimWatchStream implements WatchOutput {
         this.random = scheduler.random();
         this.member = member;
         this.receiver = receiver;
-        this.installedBefore = member.checks.installed();
+        this.cutOffsBefore = member.checks.cutOffs();
         this.blockedNanosMax = 1_000_000 * Weights.oneOf(random, 30, 300, 2000);
         this.blocksOneIn = (int) Weights.oneOf(random, 8, 20, 200);
         this.stream = member.watches.open(this);
@@ -149,7 +149,7 @@ final class SimWatchStream implements WatchOutput {
         try {
             bytes = encoded.toByteString();
         } catch (IllegalStateException e) {
-            if (!hasSeenSnapshot()) {
+            if (!mayBeCutOff()) {
                 throw new AssertionError("watch: a response breaks off, and resets its stream", e);
             }
             close();
@@ -168,8 +168,8 @@ final class SimWatchStream implements WatchOutput {
         }
     }
 
-    /** Whether the member has replaced its store since the stream was opened. */
-    boolean hasSeenSnapshot() {
-        return member.checks.installed() != installedBefore;
+    /** Whether the member has replaced its store or dropped slow readers since the stream was opened. */
+    boolean mayBeCutOff() {
+        return member.checks.cutOffs() != cutOffsBefore;
     }
 }

@@ -74,6 +74,7 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +112,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     private final StoreFlusher flusher;
     private final Compactor compactor;
     private final CompactionPins pins = new CompactionPins(StoreImage.AGE_MAX_NANOS);
+    private final AtomicLong droppedReaders = new AtomicLong();
     private final KvHashes hashes;
     private final StoreMeter meter;
     private final SmallTables tables;
@@ -754,7 +756,14 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     /** Gives up the ranges and watchers that delay a compaction, and returns their number. Thread-safe. */
     public int dropSlowReaders() {
-        return pins.breakPinsOf(CompactionPins.Holder.CLIENT, state.compacted());
+        int dropped = pins.breakPinsOf(CompactionPins.Holder.CLIENT, state.compacted());
+        droppedReaders.addAndGet(dropped);
+        return dropped;
+    }
+
+    /** The number of readers that {@link #dropSlowReaders} has given up. Thread-safe. */
+    public long droppedReaders() {
+        return droppedReaders.get();
     }
 
     /** Gives up the backups that delay a compaction, and returns their number. Thread-safe. */
