@@ -113,11 +113,13 @@ enum PlantedRace {
                     Sources.IN_PROCESS + "InProcessPort.java",
                     "open.add(call);\n        if (closed) {",
                     "boolean was = closed; open.add(call); if (was) {")),
-    /** Calls are still admitted while the leases are revoked. */
+    /**
+     * Calls are still admitted while the leases are revoked: a new lock stays, or a read succeeds after a lock's end.
+     */
     LOCK_DURING_CLOSE(
             Scenario.CLIENT,
             245,
-            "keys left",
+            "keys left|held after the TTL",
             new Edit(Sources.CLIENT + "Connection.java", "thread.execute(() -> closed = true);", ""),
             new Edit(
                     Sources.CLIENT + "Connection.java", "thread.stop();", "closed = true; abortAll(); thread.stop();")),
@@ -146,7 +148,7 @@ enum PlantedRace {
     /** The search begins here. A change of the product may move the finding to a later seed. */
     final long knownSeed;
 
-    /** A part of the finding's text. */
+    /** A regular expression for a part of the finding's text. */
     final String symptom;
 
     private final List<Edit> edits;

@@ -64,7 +64,7 @@ class SchedulesTest {
         race.compileTo(directory);
         FrayJdk.Ending ending = jdk().explore(race.scenario, race.knownSeed, -1, SEARCH_SECONDS_MAX, directory);
         assertThat(ending.status()).as(ending.errors()).isEqualTo(Explorer.FOUND);
-        assertThat(ending.errors()).contains(race.symptom);
+        assertThat(ending.errors()).containsPattern(race.symptom);
         ending.errors()
                 .lines()
                 .filter(line -> line.startsWith("finding"))
