@@ -275,7 +275,7 @@ class DiagnosisTest {
         Command.Result result = doctor(group, "--user=root:secret", "--write-out=json");
         assertThat(result.err()).contains("a login needs a leader");
         // Findings repeat the endpoints that the caller has named.
-        String told = result.out().replaceAll("The endpoint \\S+|refused: [^\"]+", "");
+        String told = result.out().replaceAll("(The endpoint|dial tcp) \\S+", "");
         assertThat(told).doesNotContain("m1", "/app", "127.0.0.1");
         JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
         assertThat(json.get("action_needed").getAsBoolean()).isTrue();
