@@ -260,6 +260,7 @@ class ModuleBordersTest {
                                 "dev.cairn.raft.message",
                                 "dev.cairn.dns",
                                 "dev.cairn.failpoint",
+                                "dev.cairn.gotext",
                                 "dev.cairn.threads..",
                                 "io.grpc.netty.shaded.io.netty..",
                                 "com.google.protobuf",
