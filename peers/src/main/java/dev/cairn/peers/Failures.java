@@ -1,10 +1,9 @@
 package dev.cairn.peers;
 
-import dev.cairn.gotext.GoNetErrors;
 import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
 import java.net.ConnectException;
 
-/** Classifies and describes network failures. Stateless. */
+/** Classifies network failures. Stateless. */
 final class Failures {
     private Failures() {}
 
@@ -14,11 +13,5 @@ final class Failures {
      */
     static boolean isRefusal(Throwable failure) {
         return failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException);
-    }
-
-    /** The exception's message in Go's words, or its class name if it has no message. */
-    static String text(Throwable failure) {
-        String message = failure.getMessage();
-        return message == null || message.isEmpty() ? failure.getClass().getSimpleName() : GoNetErrors.of(message);
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
@@ -150,7 +151,7 @@ final class HttpConnection {
                 .addListener(done -> {
                     if (!done.isSuccess()) {
                         if (exchange == current) {
-                            end(new Result.Failure(Failures.text(done.cause())));
+                            end(new Result.Failure(GoErrors.text(done.cause())));
                         }
                         return;
                     }
@@ -178,7 +179,7 @@ final class HttpConnection {
         }
         to.writeAndFlush(request).addListener((ChannelFutureListener) written -> {
             if (!written.isSuccess() && channel == to) {
-                lost(Failures.text(written.cause()));
+                lost(GoErrors.text(written.cause()));
             }
         });
     }
@@ -248,7 +249,7 @@ final class HttpConnection {
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             OutOfMemory.check(cause);
-            failure = Failures.text(cause);
+            failure = GoErrors.text(cause);
             ctx.close();
         }
 

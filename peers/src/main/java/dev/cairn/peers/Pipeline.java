@@ -2,6 +2,7 @@ package dev.cairn.peers;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -104,7 +105,7 @@ final class Pipeline {
             body = ByteBufAllocator.DEFAULT.ioBuffer(bytes);
             MessageFormat.write(message, body);
         } catch (IllegalArgumentException e) {
-            failed(message, url, Failures.text(e));
+            failed(message, url, GoErrors.text(e));
             return;
         }
         HttpHeaders headers = new DefaultHttpHeaders().set("Content-Type", "application/protobuf");

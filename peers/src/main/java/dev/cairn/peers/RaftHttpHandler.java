@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.raft.message.Message;
 import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -304,7 +305,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         OutOfMemory.check(cause);
         StreamWriter.Connection current = stream;
         if (current != null) {
-            current.closed(Failures.text(cause));
+            current.closed(GoErrors.text(cause));
         }
         if (current != null || body != null) {
             ctx.close();
@@ -434,7 +435,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
                 ByteBuf all = bytes.bytes();
                 message = MessageFormat.readAll(all == null ? Unpooled.EMPTY_BUFFER : all);
             } catch (MalformedMessageException e) {
-                failed(Failures.text(e));
+                failed(GoErrors.text(e));
                 respond(ctx, 400, "error unmarshalling raft message\n", null);
                 return;
             } finally {

@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import dev.cairn.gotext.GoErrors;
 import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.util.Map;
@@ -42,7 +43,7 @@ final class RefusedCertificates {
     /** A connection has failed, for any reason. */
     void failed(PeerUrl url, Throwable failure) {
         if (isAboutCertificates(failure)) {
-            refuse(url, Failures.text(failure));
+            refuse(url, GoErrors.text(failure));
         }
     }
 
@@ -74,7 +75,7 @@ final class RefusedCertificates {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException
                     || cause instanceof IOException
-                            && ALERTS.matcher(Failures.text(cause)).matches()) {
+                            && ALERTS.matcher(GoErrors.text(cause)).matches()) {
                 return true;
             }
         }

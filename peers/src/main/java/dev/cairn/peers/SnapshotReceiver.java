@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
@@ -135,7 +136,7 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
         try {
             read = MessageStreamFormat.read(in, MessageStreamFormat.SNAPSHOT_MESSAGE_BYTES_MAX);
         } catch (MalformedMessageException e) {
-            malformed(Failures.text(e));
+            malformed(GoErrors.text(e));
             return;
         }
         if (read == null) {
@@ -233,13 +234,13 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
                 try {
                     work.run();
                 } catch (IOException | RuntimeException e) {
-                    failure = Failures.text(e);
+                    failure = GoErrors.text(e);
                 }
                 String reason = failure;
                 ctx.executor().execute(() -> jobEnded(reason));
             });
         } catch (RejectedExecutionException e) {
-            jobEnded(Failures.text(e));
+            jobEnded(GoErrors.text(e));
         }
     }
 
@@ -333,7 +334,7 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
             // The host is stopping. It deletes incomplete databases when it starts.
             LOG.atDebug()
                     .setMessage("did not delete incomplete database snapshot; the next start deletes it")
-                    .addKeyValue("error", Failures.text(e))
+                    .addKeyValue("error", GoErrors.text(e))
                     .log();
         }
     }

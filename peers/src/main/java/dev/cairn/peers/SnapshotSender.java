@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.raft.message.Message;
 import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -138,7 +139,7 @@ final class SnapshotSender {
                                     new HttpObjectAggregator(RESPONSE_BYTES_MAX), new ResponseHandler()))
                     .addListener(done -> {
                         if (!done.isSuccess()) {
-                            fail(Failures.text(done.cause()));
+                            fail(GoErrors.text(done.cause()));
                             return;
                         }
                         Channel connected = (Channel) done.getNow();
@@ -174,7 +175,7 @@ final class SnapshotSender {
             limit(STALL_LIMIT, "no progress");
             to.writeAndFlush(new DefaultHttpContent(part)).addListener((ChannelFutureListener) written -> {
                 if (!written.isSuccess()) {
-                    fail(Failures.text(written.cause()));
+                    fail(GoErrors.text(written.cause()));
                     return;
                 }
                 sentBytes += bytes;
@@ -200,7 +201,7 @@ final class SnapshotSender {
                         }
                         count = in.readNBytes(chunk, 0, chunk.length);
                     } catch (IOException | RuntimeException e) {
-                        failure = Failures.text(e);
+                        failure = GoErrors.text(e);
                     }
                     int bytes = count;
                     String reason = failure;
@@ -208,7 +209,7 @@ final class SnapshotSender {
                 });
             } catch (RejectedExecutionException e) {
                 jobRunning = false;
-                fail(Failures.text(e));
+                fail(GoErrors.text(e));
             }
         }
 
@@ -310,7 +311,7 @@ final class SnapshotSender {
                     } catch (IOException e) {
                         LOG.atWarn()
                                 .setMessage("failed to close sent database snapshot")
-                                .addKeyValue("error", Failures.text(e))
+                                .addKeyValue("error", GoErrors.text(e))
                                 .log();
                     }
                 }
@@ -341,7 +342,7 @@ final class SnapshotSender {
             @Override
             public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
                 OutOfMemory.check(cause);
-                failure = Failures.text(cause);
+                failure = GoErrors.text(cause);
                 ctx.close();
             }
 

@@ -1,6 +1,7 @@
 package dev.cairn.peers;
 
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.raft.message.Message;
 import dev.cairn.threads.OutOfMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -102,7 +103,7 @@ final class StreamReader {
                     if (done.isSuccess()) {
                         sendRequest(url, (Channel) done.getNow());
                     } else {
-                        notEstablished(url, Failures.text(done.cause()));
+                        notEstablished(url, GoErrors.text(done.cause()));
                         if (lost && Failures.isRefusal(done.cause())) {
                             lost = false;
                             link.host().reportStopped(link.peer());
@@ -193,7 +194,7 @@ final class StreamReader {
             DecoderResult result = object.decoderResult();
             if (result.isFailure()) {
                 ReferenceCountUtil.release(message);
-                fail(ctx, "malformed response: " + Failures.text(result.cause()));
+                fail(ctx, "malformed response: " + GoErrors.text(result.cause()));
                 return;
             }
             if (message instanceof HttpResponse response) {
@@ -284,7 +285,7 @@ final class StreamReader {
                 link.listener().received(link.peer(), before - pending.size());
                 pending.discardRead();
             } catch (MalformedMessageException e) {
-                fail(ctx, Failures.text(e));
+                fail(ctx, GoErrors.text(e));
             }
         }
 
@@ -320,7 +321,7 @@ final class StreamReader {
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             OutOfMemory.check(cause);
-            fail(ctx, cause instanceof ReadTimeoutException ? "i/o timeout" : Failures.text(cause));
+            fail(ctx, cause instanceof ReadTimeoutException ? "i/o timeout" : GoErrors.text(cause));
         }
 
         @Override

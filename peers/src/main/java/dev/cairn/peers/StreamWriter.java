@@ -1,6 +1,7 @@
 package dev.cairn.peers;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.raft.message.Message;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -214,7 +215,7 @@ final class StreamWriter {
                     // The message exceeds the size limit, and a part of it may have been encoded, so the connection
                     // cannot be used any more.
                     out.release();
-                    failed(Failures.text(e));
+                    failed(GoErrors.text(e));
                     return;
                 }
                 write(out);
@@ -256,7 +257,7 @@ final class StreamWriter {
                 if (done.isSuccess()) {
                     link.listener().sent(link.peer(), bytes);
                 } else {
-                    failed(Failures.text(done.cause()));
+                    failed(GoErrors.text(done.cause()));
                 }
             });
         }

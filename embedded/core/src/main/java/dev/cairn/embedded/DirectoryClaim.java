@@ -1,8 +1,8 @@
 package dev.cairn.embedded;
 
 import dev.cairn.files.Directories;
-import dev.cairn.files.FileFailures;
 import dev.cairn.files.RetiredFile;
+import dev.cairn.gotext.GoErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ final class DirectoryClaim implements AutoCloseable {
             }
             directory = given.toRealPath();
         } catch (IOException e) {
-            throw new EmbeddedEtcdException("cannot access data directory: " + FileFailures.text(e), e);
+            throw new EmbeddedEtcdException("cannot access data directory: " + GoErrors.text(e), e);
         }
         if (!CLAIMED.add(directory)) {
             throw new EmbeddedEtcdException(given + " is in use by another EmbeddedEtcd or EtcdNode; close it first");

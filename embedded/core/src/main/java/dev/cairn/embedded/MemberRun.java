@@ -5,7 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.localclient.InProcessEndpoint;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.StartException;
@@ -128,8 +128,7 @@ final class MemberRun {
             if (e instanceof InterruptedException) {
                 Thread.currentThread().interrupt();
             }
-            String reason =
-                    e instanceof IOException || e instanceof StartException ? FileFailures.text(e) : e.toString();
+            String reason = e instanceof IOException || e instanceof StartException ? GoErrors.text(e) : e.toString();
             throw new EmbeddedEtcdException("cannot start " + config.name() + ": " + reason, e);
         }
         openPort();

@@ -5,7 +5,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.SystemNames;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
@@ -102,7 +102,7 @@ final class NodeSettings {
             }
             directory.write(content, cluster, bump, WorkProgress.UNSEEN);
         } catch (IOException | ConfigException | StartException e) {
-            throw new EmbeddedEtcdException("cannot restore " + snapshot + ": " + FileFailures.text(e), e);
+            throw new EmbeddedEtcdException("cannot restore " + snapshot + ": " + GoErrors.text(e), e);
         }
     }
 }

@@ -5,7 +5,7 @@ import dev.cairn.clientcore.Connection;
 import dev.cairn.clientcore.Notice;
 import dev.cairn.clientcore.StateListeners;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.logging.Loggers;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.Supervisor;
@@ -153,7 +153,7 @@ final class NodeSupervisor {
                             CompletableFuture.anyOf(run.ending(), stopping).join());
             return new EmbeddedEtcdException(config.name() + " was removed from its cluster");
         } catch (IOException | StartException e) {
-            return new EmbeddedEtcdException("cannot repair " + config.name() + ": " + FileFailures.text(e), e);
+            return new EmbeddedEtcdException("cannot repair " + config.name() + ": " + GoErrors.text(e), e);
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.cairn.config;
 
 import dev.cairn.config.YamlDocument.Numeral;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.gotext.GoText;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -102,7 +102,7 @@ final class FileReader {
             }
             file = SavedText.decode(Files.readAllBytes(place));
         } catch (NoSuchFileException | AccessDeniedException e) {
-            throw new ConfigException("open " + path + ": " + FileFailures.reason(e));
+            throw new ConfigException("open " + path + ": " + GoErrors.reason(e));
         } catch (IOException | IllegalArgumentException e) {
             throw new ConfigException("read " + path + ": " + e.getMessage());
         }

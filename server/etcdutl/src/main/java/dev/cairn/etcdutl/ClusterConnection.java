@@ -3,7 +3,7 @@ package dev.cairn.etcdutl;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
-import dev.cairn.gotext.GoNetErrors;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
@@ -229,6 +229,6 @@ final class ClusterConnection {
             return "the other side has closed the connection";
         }
         String text = cause == null || cause.getMessage() == null ? status.getDescription() : cause.getMessage();
-        return text == null ? status.getCode().name() : GoNetErrors.of(text);
+        return text == null ? status.getCode().name() : GoErrors.reword(text);
     }
 }

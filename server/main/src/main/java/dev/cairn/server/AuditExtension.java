@@ -2,7 +2,7 @@ package dev.cairn.server;
 
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.thread.Duty;
@@ -32,7 +32,7 @@ final class AuditExtension implements Extension {
         try {
             return new AuditLog(config.audit(), config.memberDir(), metrics.cairn, threads.newPool("etcd-audit", 1));
         } catch (IOException e) {
-            throw new StartException("cannot open --audit-log: " + FileFailures.text(e), e);
+            throw new StartException("cannot open --audit-log: " + GoErrors.text(e), e);
         }
     }
 

@@ -13,8 +13,8 @@ import dev.cairn.config.Subcommand;
 import dev.cairn.crypto.ProcessTls;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.failpoint.FailPoints;
-import dev.cairn.files.FileFailures;
 import dev.cairn.files.ProcessName;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.DiscoveryException;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
@@ -169,7 +169,7 @@ public final class Main {
                     .setMessage(bySrv ? "discovery failed" : "failed to start")
                     .addKeyValue(
                             "error",
-                            e instanceof RuntimeException || e instanceof Error ? e.toString() : FileFailures.text(e))
+                            e instanceof RuntimeException || e instanceof Error ? e.toString() : GoErrors.text(e))
                     .addKeyValue("runbook", Damage.runbookFor(e).link())
                     .log();
             System.exit(EXIT_FAILURE);

@@ -5,7 +5,7 @@ import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.remote.Encryption;
 import dev.cairn.crypto.Digests;
 import dev.cairn.files.ByteOrderMark;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -60,7 +60,7 @@ final class KeyFileEncryption implements Encryption {
         try (InputStream in = Files.newInputStream(file)) {
             content = in.readNBytes(FILE_BYTES_MAX + 1);
         } catch (IOException e) {
-            String text = FileFailures.text(e);
+            String text = GoErrors.text(e);
             throw new IOException("key file " + (e instanceof FileSystemException ? text : file + ": " + text), e);
         }
         if (content.length > FILE_BYTES_MAX) {

@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
 import dev.cairn.files.DiskReserve;
-import dev.cairn.files.FileFailures;
 import dev.cairn.files.RetiredFile;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.BackendStats;
@@ -335,7 +335,7 @@ public final class LmdbBackend implements Backend {
             return LmdbEnvironment.open(copy, map, tables);
         } catch (IOException | LmdbException | DamagedPagesException e) {
             discard(copy, e);
-            throw new BackendException("cannot copy to " + copy + ": " + FileFailures.text(e), e);
+            throw new BackendException("cannot copy to " + copy + ": " + GoErrors.text(e), e);
         } catch (BackendException e) {
             discard(copy, e);
             throw e;

@@ -1,6 +1,6 @@
 package dev.cairn.admin.audit;
 
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -68,7 +68,7 @@ final class AuditHead implements AutoCloseable {
             if (!failing) {
                 LOG.atWarn()
                         .setMessage("failed to note the last line of the audit in the data directory")
-                        .addKeyValue("error", FileFailures.text(e))
+                        .addKeyValue("error", GoErrors.text(e))
                         .log();
             }
             failing = true;

@@ -1,7 +1,7 @@
 package dev.cairn.admin.audit;
 
 import dev.cairn.config.AuditSettings;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import java.io.IOException;
@@ -315,10 +315,10 @@ public final class AuditLog implements AutoCloseable {
                 if (failure.isEmpty()) {
                     LOG.atError()
                             .setMessage("failed to write the audit; retrying")
-                            .addKeyValue("error", FileFailures.text(e))
+                            .addKeyValue("error", GoErrors.text(e))
                             .log();
                 }
-                failure = FileFailures.text(e);
+                failure = GoErrors.text(e);
                 if (writer.isShutdown()) {
                     return false;
                 }

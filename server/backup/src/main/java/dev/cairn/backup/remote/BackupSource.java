@@ -7,7 +7,7 @@ import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Inventory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.config.BucketUrl;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.storage.directory.Link;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
@@ -154,7 +154,7 @@ public final class BackupSource {
             return Reach.of(all);
         } catch (IOException e) {
             throw new IOException(
-                    "cannot find the highest revision in " + topPlace + ": " + FileFailures.text(e)
+                    "cannot find the highest revision in " + topPlace + ": " + GoErrors.text(e)
                             + "; choose it with --first-revision",
                     e);
         }

@@ -6,7 +6,7 @@ import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.files.Directories;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.storage.directory.Link;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import java.io.IOException;
@@ -137,7 +137,7 @@ final class FullBackups {
         LOG.atWarn()
                 .setMessage("failed to take full backup")
                 .addKeyValue("directory", directory.path())
-                .addKeyValue("error", FileFailures.text(cause))
+                .addKeyValue("error", GoErrors.text(cause))
                 .log();
     }
 

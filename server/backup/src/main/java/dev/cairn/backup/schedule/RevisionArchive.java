@@ -9,7 +9,7 @@ import dev.cairn.backup.archive.Group;
 import dev.cairn.backup.archive.Position;
 import dev.cairn.backup.archive.SegmentHeader;
 import dev.cairn.backup.archive.SegmentWriter;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.format.KeyValueFields;
@@ -236,7 +236,7 @@ final class RevisionArchive {
         LOG.atWarn()
                 .setMessage("failed to archive revisions")
                 .addKeyValue("directory", directory.archive())
-                .addKeyValue("error", FileFailures.text(cause))
+                .addKeyValue("error", GoErrors.text(cause))
                 .log();
         abandonSegment();
         RevisionTail open = tail;

@@ -4,7 +4,7 @@ import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.config.UploadSettings;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.StoreFailedException;
@@ -119,7 +119,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         try {
             return upload == null ? null : BackupBucket.open(upload.url(), upload.keyFile());
         } catch (IOException e) {
-            throw new StartException("cannot use --backup-url: " + FileFailures.text(e), e);
+            throw new StartException("cannot use --backup-url: " + GoErrors.text(e), e);
         }
     }
 
@@ -144,7 +144,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
             // The start goes on. Without the link, a restore may have to ask which directory to use.
             LOG.atWarn()
                     .setMessage("failed to record which backups this cluster continues")
-                    .addKeyValue("error", FileFailures.text(e))
+                    .addKeyValue("error", GoErrors.text(e))
                     .log();
         }
         return link;

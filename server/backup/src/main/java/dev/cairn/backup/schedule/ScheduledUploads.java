@@ -3,7 +3,7 @@ package dev.cairn.backup.schedule;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.UploadSettings;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.telemetry.metrics.BackupMetrics;
@@ -155,7 +155,7 @@ final class ScheduledUploads implements AutoCloseable {
             LOG.atWarn()
                     .setMessage("failed to upload backups")
                     .addKeyValue("url", settings.url())
-                    .addKeyValue("error", FileFailures.text(e))
+                    .addKeyValue("error", GoErrors.text(e))
                     .log();
         }
     }
@@ -180,7 +180,7 @@ final class ScheduledUploads implements AutoCloseable {
         try {
             last.get(seconds, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            problem = FileFailures.text(Objects.requireNonNullElse(e.getCause(), e));
+            problem = GoErrors.text(e);
         } catch (TimeoutException e) {
             problem = "not finished after " + seconds + "s";
         }

@@ -2,8 +2,8 @@ package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Position;
-import dev.cairn.files.FileFailures;
 import dev.cairn.files.RegularFiles;
+import dev.cairn.gotext.GoErrors;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -82,7 +82,7 @@ final class TimelineFile {
         LOG.atWarn()
                 .setMessage(message)
                 .addKeyValue("path", file)
-                .addKeyValue("error", FileFailures.text(cause))
+                .addKeyValue("error", GoErrors.text(cause))
                 .log();
     }
 

@@ -2,7 +2,7 @@ package dev.cairn.cluster.bootstrap;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.defragment.Defragmentation;
@@ -54,7 +54,7 @@ public final class Bootstrap {
             try {
                 return new DirectoryIdFile(state.walDirectory(), state.identity(), random);
             } catch (IOException e) {
-                throw new StartException("cannot access the ID of the data directory: " + FileFailures.text(e), e);
+                throw new StartException("cannot access the ID of the data directory: " + GoErrors.text(e), e);
             }
         }
 
@@ -132,7 +132,7 @@ public final class Bootstrap {
             }
             return result;
         } catch (IOException e) {
-            throw new StartException(FileFailures.text(e), e);
+            throw new StartException(GoErrors.text(e), e);
         } finally {
             if (result == null) {
                 Recovery.closeQuietly(directory);

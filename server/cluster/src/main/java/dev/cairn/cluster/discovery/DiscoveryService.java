@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.DiscoverySettings;
 import dev.cairn.config.EtcdUrl;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -86,7 +86,7 @@ final class DiscoveryService implements AutoCloseable {
         try {
             tls = DiscoveryTls.of(settings);
         } catch (TlsException e) {
-            throw new DiscoveryFailure(FileFailures.text(e), e);
+            throw new DiscoveryFailure(GoErrors.text(e), e);
         }
         for (String endpoint : settings.endpoints()) {
             EtcdUrl url;
@@ -95,7 +95,7 @@ final class DiscoveryService implements AutoCloseable {
                 url = EndpointResolver.url(endpoint);
                 builder = EndpointResolver.channelTo(endpoint);
             } catch (ConfigException e) {
-                throw new DiscoveryFailure(FileFailures.text(e), e);
+                throw new DiscoveryFailure(GoErrors.text(e), e);
             }
             if (url.unixSocket()) {
                 builder.channelType(loops.unixClient(), DomainSocketAddress.class);

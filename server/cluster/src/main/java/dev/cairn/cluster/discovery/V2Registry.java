@@ -4,8 +4,8 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.DiscoveryUrl;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
-import dev.cairn.files.FileFailures;
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.membership.MemberIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -197,7 +197,7 @@ public final class V2Registry {
         } catch (IOException e) {
             line(LOG.atWarn(), "failed to get from discovery server")
                     .addKeyValue("path", keys.directory() + name)
-                    .addKeyValue("error", FileFailures.text(e))
+                    .addKeyValue("error", GoErrors.text(e))
                     .log();
             return null;
         }
@@ -222,7 +222,7 @@ public final class V2Registry {
             } catch (IOException e) {
                 unknown = true;
                 line(LOG.atWarn(), "failed to register with the discovery service")
-                        .addKeyValue("error", FileFailures.text(e))
+                        .addKeyValue("error", GoErrors.text(e))
                         .log();
                 pause("register member itself");
             }
@@ -274,7 +274,7 @@ public final class V2Registry {
             return keys.await("", true, index);
         } catch (IOException e) {
             line(LOG.atWarn(), "failed to watch the discovery service")
-                    .addKeyValue("error", FileFailures.text(e))
+                    .addKeyValue("error", GoErrors.text(e))
                     .log();
             return null;
         }

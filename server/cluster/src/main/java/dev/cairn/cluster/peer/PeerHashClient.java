@@ -1,6 +1,6 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -89,10 +88,8 @@ public final class PeerHashClient implements PeerHashes {
             return answer.status() == 200
                     ? new Reply(HashKvFormat.hashOf(body), null, "")
                     : new Reply(null, failureOf(answer.status(), body), body.strip());
-        } catch (ExecutionException e) {
-            return new Reply(null, Failure.UNREACHABLE, FileFailures.text(Objects.requireNonNullElse(e.getCause(), e)));
-        } catch (IOException e) {
-            return new Reply(null, Failure.UNREACHABLE, FileFailures.text(e));
+        } catch (ExecutionException | IOException e) {
+            return new Reply(null, Failure.UNREACHABLE, GoErrors.text(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new Reply(null, Failure.UNREACHABLE, "interrupted");

@@ -5,7 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
@@ -15,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -193,7 +192,7 @@ public final class PeerQueries {
             // The client has its own timeout. This one is only a safeguard.
             return question.get(2 * limit.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw new PeerFailure(FileFailures.text(Objects.requireNonNullElse(e.getCause(), e)));
+            throw new PeerFailure(GoErrors.text(e));
         } catch (TimeoutException e) {
             throw new PeerFailure("no response within " + limit);
         }

@@ -3,6 +3,7 @@ package dev.cairn.cluster.peer;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -23,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -121,7 +121,7 @@ public final class PeerReports implements MemberReports {
                                         .build()))
                 .exceptionally(failure -> unknown.toBuilder()
                         .setRefused(System.nanoTime() - startNanos < LINK_LIMIT.toNanos())
-                        .setError(reason(failure))
+                        .setError(GoErrors.text(failure))
                         .build());
     }
 
@@ -164,16 +164,9 @@ public final class PeerReports implements MemberReports {
         return first;
     }
 
-    private static String reason(Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        String message = cause.getMessage();
-        return message == null ? cause.getClass().getSimpleName() : message;
-    }
-
     private static MemberOverview silentRow(Member member, Throwable failure, long waitedNanos) {
         return rowOf(member)
-                .setError(reason(failure))
+                .setError(GoErrors.text(failure))
                 .setTimedOut(waitedNanos >= LIMIT.toNanos())
                 .build();
     }

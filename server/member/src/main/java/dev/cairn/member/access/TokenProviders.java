@@ -9,7 +9,7 @@ import dev.cairn.config.AuthTokenSettings;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.crypto.PemKeys;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -164,7 +164,7 @@ public final class TokenProviders {
         try {
             return Files.readAllBytes(Path.of(file));
         } catch (IOException | RuntimeException e) {
-            throw failure(INVALID_OPTIONS, "open " + FileFailures.text(e));
+            throw failure(INVALID_OPTIONS, "open " + GoErrors.text(e));
         }
     }
 

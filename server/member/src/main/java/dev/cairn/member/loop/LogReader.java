@@ -1,6 +1,6 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.raft.message.Entry;
@@ -73,7 +73,7 @@ public final class LogReader implements Duty {
                     .setMessage("cannot read the entries that a member lacks; it gets a snapshot")
                     .addKeyValue("remote-peer-id", MemberIdentity.hex(read.member()))
                     .addKeyValue("entry-index", read.wanted().first())
-                    .addKeyValue("error", FileFailures.text(e))
+                    .addKeyValue("error", GoErrors.text(e))
                     .log();
             return List.of();
         }

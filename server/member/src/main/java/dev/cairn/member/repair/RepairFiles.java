@@ -2,9 +2,9 @@ package dev.cairn.member.repair;
 
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
-import dev.cairn.files.FileFailures;
 import dev.cairn.files.RegularFiles;
 import dev.cairn.files.RetiredFile;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.wal.WalDirectory;
@@ -110,7 +110,7 @@ public class RepairFiles {
                     return Obstacle.DIRECTORY_IS_LINK.with(directory);
                 }
             } catch (IOException e) {
-                return Obstacle.DIRECTORY_IS_FIXED.with(directory, FileFailures.text(e));
+                return Obstacle.DIRECTORY_IS_FIXED.with(directory, GoErrors.text(e));
             }
         }
         return null;

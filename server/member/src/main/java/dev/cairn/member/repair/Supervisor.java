@@ -2,7 +2,7 @@ package dev.cairn.member.repair;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.RemovedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.corruption.Damage;
@@ -392,7 +392,7 @@ public final class Supervisor implements Duty {
                 files.makeRoom();
             }
         } catch (IOException e) {
-            LOG.warn("repair: failed to update the files for a later repair: {}", FileFailures.text(e));
+            LOG.warn("repair: failed to update the files for a later repair: {}", GoErrors.text(e));
         }
     }
 

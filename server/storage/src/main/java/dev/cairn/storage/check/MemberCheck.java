@@ -1,6 +1,6 @@
 package dev.cairn.storage.check;
 
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
@@ -180,7 +180,7 @@ public final class MemberCheck {
             return new Log(start, contents, reading);
         } catch (IOException e) {
             findings.problem(
-                    e instanceof WalException ? String.valueOf(e.getMessage()) : place + ": " + FileFailures.text(e));
+                    e instanceof WalException ? String.valueOf(e.getMessage()) : place + ": " + GoErrors.text(e));
             return null;
         }
     }
@@ -239,7 +239,7 @@ public final class MemberCheck {
                             findings::problem,
                             () -> findings.fact("both a store and a database exist: the next start uses the store"));
         } catch (IOException e) {
-            findings.problem("cannot compare the database with the store: " + FileFailures.text(e));
+            findings.problem("cannot compare the database with the store: " + GoErrors.text(e));
         }
     }
 

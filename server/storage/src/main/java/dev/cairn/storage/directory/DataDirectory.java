@@ -1,9 +1,9 @@
 package dev.cairn.storage.directory;
 
 import dev.cairn.files.Directories;
-import dev.cairn.files.FileFailures;
 import dev.cairn.files.FileOwner;
 import dev.cairn.files.RegularFiles;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
 import dev.cairn.storage.install.StoreRecovery;
@@ -80,7 +80,7 @@ public final class DataDirectory implements AutoCloseable {
             }
             return directory;
         } catch (IOException e) {
-            throw new StartException("cannot access data directory: " + FileFailures.text(e), e);
+            throw new StartException("cannot access data directory: " + GoErrors.text(e), e);
         }
     }
 

@@ -6,8 +6,8 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.cairn.bbolt.BoltException;
 import dev.cairn.files.Directories;
-import dev.cairn.files.FileFailures;
 import dev.cairn.files.RetiredFile;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.api.V2Entry;
@@ -275,7 +275,7 @@ public final class StoreRecovery {
         } catch (IOException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             if (cause instanceof BoltException || cause instanceof InvalidContentException) {
-                throw new DamagedMemberException(FileFailures.text(e));
+                throw new DamagedMemberException(GoErrors.text(e));
             }
             throw e;
         }

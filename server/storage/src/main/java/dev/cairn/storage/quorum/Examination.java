@@ -2,7 +2,7 @@ package dev.cairn.storage.quorum;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltFile;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.identity.DirectoryIdFile;
@@ -132,7 +132,7 @@ public final class Examination {
         try {
             return WalReader.newestSnapshot(member.wal()).orElse(SnapshotMetadata.EMPTY);
         } catch (IOException e) {
-            logProblem(FileFailures.text(e));
+            logProblem(GoErrors.text(e));
             return null;
         }
     }
@@ -146,7 +146,7 @@ public final class Examination {
         try (WalReader reader = WalReader.open(member.wal(), start.index(), start.term())) {
             log = reader.read(both(tail, entries));
         } catch (IOException e) {
-            logProblem(FileFailures.text(e));
+            logProblem(GoErrors.text(e));
             return null;
         }
         Position last = new Position(tail.before().term(), tail.before().index());

@@ -1,7 +1,7 @@
 package dev.cairn.storage.recovery;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.RemovedMemberException;
@@ -122,7 +122,7 @@ public final class Recovery {
                     wal, new WalMetadata(identity.memberId(), identity.clusterId()), entries, hardState, walOptions);
         } catch (NotDirectoryException | DirectoryNotEmptyException e) {
             throw new IOException(
-                    "cannot create the write-ahead log: " + FileFailures.text(e)
+                    "cannot create the write-ahead log: " + GoErrors.text(e)
                             + "; set --wal-dir to a new or empty directory that is only for the log",
                     e);
         }

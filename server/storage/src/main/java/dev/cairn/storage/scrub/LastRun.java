@@ -2,8 +2,8 @@ package dev.cairn.storage.scrub;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.cairn.files.FileFailures;
 import dev.cairn.files.RegularFiles;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
@@ -138,7 +138,7 @@ public final class LastRun {
         LOG.atWarn()
                 .setMessage(message)
                 .addKeyValue("path", file)
-                .addKeyValue("error", FileFailures.text(failure))
+                .addKeyValue("error", GoErrors.text(failure))
                 .log();
     }
 }

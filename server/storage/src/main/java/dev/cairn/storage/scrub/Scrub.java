@@ -1,6 +1,6 @@
 package dev.cairn.storage.scrub;
 
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.corruption.Damage;
 import dev.cairn.member.thread.Duty;
@@ -218,7 +218,7 @@ public final class Scrub implements Duty {
         }
         LOG.atError()
                 .setMessage(found.isPresent() ? "scrub found damage" : "scrub failed to read the files")
-                .addKeyValue("error", found.orElseGet(() -> FileFailures.text(failure)))
+                .addKeyValue("error", found.orElseGet(() -> GoErrors.text(failure)))
                 .addKeyValue("runbook", Runbook.DAMAGED_MEMBER.link())
                 .log();
     }

@@ -9,7 +9,7 @@ import ch.qos.logback.core.spi.FilterReply;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.config.LogSettings;
 import dev.cairn.config.Notice;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.telemetry.systemd.Journal;
 import java.io.FileDescriptor;
 import java.io.FileNotFoundException;
@@ -167,7 +167,7 @@ public final class Logs {
         if (e instanceof FileSystemException failed) {
             // A file stands where a directory is to be created.
             boolean file = failed instanceof FileAlreadyExistsException;
-            return "open " + output + ": " + (file ? "not a directory" : FileFailures.reason(failed));
+            return "open " + output + ": " + (file ? "not a directory" : GoErrors.reason(failed));
         }
         return text;
     }

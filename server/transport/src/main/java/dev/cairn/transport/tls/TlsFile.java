@@ -1,7 +1,7 @@
 package dev.cairn.transport.tls;
 
 import dev.cairn.crypto.PemBlock;
-import dev.cairn.files.FileFailures;
+import dev.cairn.gotext.GoErrors;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ record TlsFile(String option, Path path, byte[] content) {
             }
             return new TlsFile(option, path, Files.readAllBytes(path));
         } catch (NoSuchFileException | AccessDeniedException e) {
-            throw new TlsException("--" + option + " " + FileFailures.text(e), e);
+            throw new TlsException("--" + option + " " + GoErrors.text(e), e);
         } catch (TlsException e) {
             throw e;
         } catch (IOException e) {
