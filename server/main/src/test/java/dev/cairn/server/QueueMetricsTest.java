@@ -65,6 +65,7 @@ class QueueMetricsTest {
             }
             assertThat(metrics)
                     .contains("cairn_queue_entries_max{queue=\"proposals\"} 10000\n")
+                    .contains("cairn_slow_readers_dropped_total 0\n")
                     .containsPattern("cairn_lmdb_page_size_bytes [1-9]")
                     .containsPattern("cairn_lmdb_pages [1-9]")
                     .containsPattern("cairn_lmdb_pages_free \\d")

@@ -58,6 +58,7 @@ public final class QueueMetrics {
         metrics.queueBytes.with("store-overlay").setSupplier(store::overlayBytes);
         metrics.queueBytesMax.with("store-overlay").set(store.overlayBytesMax());
         metrics.compressionSavedBytes.setSupplier(store::savedBytes);
+        metrics.slowReadersDropped.setSupplier(store::droppedReaders);
         metrics.lmdbPageSizeBytes.setSupplier(() -> store.backendStats().pageBytes());
         metrics.lmdbPages.setSupplier(() -> store.backendStats().pages());
         metrics.lmdbPagesFree.setSupplier(() -> store.backendStats().pagesFree());

@@ -47,6 +47,7 @@ class SlowReaderLimitTest {
         }
 
         assertThat(held.isLost()).isTrue();
+        assertThat(store.droppedReaders()).isOne();
     }
 
     @Test

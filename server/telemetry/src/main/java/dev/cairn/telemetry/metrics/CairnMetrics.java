@@ -12,6 +12,7 @@ public final class CairnMetrics {
     public final Gauge lmdbReaders;
     public final Gauge lmdbReadersMax;
     public final Gauge compressionSavedBytes;
+    public final Counter slowReadersDropped;
     public final Gauge replica;
     public final Gauge replicaLagSeconds;
     public final Gauge auditSequence;
@@ -40,6 +41,9 @@ public final class CairnMetrics {
         lmdbReadersMax = registry.gauge("cairn_lmdb_readers_max", "Maximum number of concurrent read transactions.");
         compressionSavedBytes = registry.gauge(
                 "cairn_compression_saved_bytes", "Bytes by which compression shortens the stored values.");
+        slowReadersDropped = registry.counter(
+                "cairn_slow_readers_dropped_total",
+                "Long responses that were dropped because they delayed a compaction that the quota needed.");
         auditSequence = registry.gauge("cairn_audit_sequence", "Number of the last line of the audit.");
         auditDropped = registry.counter("cairn_audit_dropped_total", "Calls that the audit had no room for.");
         auditRefusalsCounted = registry.counter(
