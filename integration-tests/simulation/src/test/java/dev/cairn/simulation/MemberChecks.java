@@ -186,7 +186,7 @@ final class MemberChecks {
         }
         long quota = core.stateMachine().quota().limitBytes();
         long slack = Math.max(quota / 8, machine.limits().fileSlackBytes());
-        long fileBytes = store.sizeOnDisk() - store.overheadBytes();
+        long fileBytes = store.fileBytesWithoutOverhead();
         boolean tooLarge = quota > 0 && fileBytes > quota + slack && store.freeBytes() >= slack;
         return tooLarge ? "bounds: the file of " + machine + " has outgrown the quota" : null;
     }

@@ -231,6 +231,11 @@ public final class MemoryBackend implements Backend {
         }
 
         @Override
+        public int paddingBytes(int keyBytes, int valueBytes) {
+            return 0;
+        }
+
+        @Override
         public ByteBuffer reserve(TableRef table, byte[] key, int valueBytes) {
             byte[] value = new byte[valueBytes];
             set(table, key, value);

@@ -24,9 +24,7 @@ public interface WriteTxn extends ReadTxn {
     boolean delete(TableRef table, byte[] key);
 
     /** The bytes that stay unused after a value of this length, because it takes whole pages of its own. */
-    default int paddingBytes(int keyBytes, int valueBytes) {
-        return 0;
-    }
+    int paddingBytes(int keyBytes, int valueBytes);
 
     /**
      * Makes all changes durable and visible atomically. The transaction ends whether or not this succeeds.

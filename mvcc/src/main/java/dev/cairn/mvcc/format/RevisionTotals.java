@@ -12,8 +12,9 @@ import java.nio.ByteBuffer;
  * <p><b>Padding</b> is the unused end of the last page of a long record. etcd wastes less of it, so it must not count
  * against the quota. For example, a value of 4,100 bytes takes two pages here, and one and a half in etcd.
  *
- * <p>An earlier build does not count the padding of the records that it writes. The total is then too low, and stays at
- * zero when those records are removed. A received or restored snapshot makes it exact again.
+ * <p>An earlier build does not maintain the total. The total is therefore too low by the padding of the records that
+ * such a build has written, and too high by that of the records that it has removed after a downgrade. It never falls
+ * below zero. A received or restored snapshot makes it exact again.
  */
 public final class RevisionTotals {
     private final WriteTxn txn;
@@ -21,11 +22,15 @@ public final class RevisionTotals {
     private final long storedPaddingBytes;
     private long paddingBytes;
 
+    /** Whether any record may count in a total. If none does, a record can be deleted without being read. */
+    private boolean anyCounted;
+
     public RevisionTotals(WriteTxn txn) {
         this.txn = txn;
         this.dictionaries = DictionaryTable.read(txn);
         this.storedPaddingBytes = paddingBytes(txn);
         this.paddingBytes = storedPaddingBytes;
+        this.anyCounted = paddingBytes != 0 || dictionaries.savedBytes() != 0;
     }
 
     /** The padding of all records together. */
@@ -41,6 +46,7 @@ public final class RevisionTotals {
     /** Counts the padding of a new record of this length. */
     void added(int recordBytes) {
         paddingBytes += txn.paddingBytes(Layout.REVISION_BYTES, recordBytes);
+        anyCounted = true;
     }
 
     /** Stops counting a record that is about to be deleted or replaced. */
@@ -52,8 +58,7 @@ public final class RevisionTotals {
     /** Deletes a record of {@code rev} and counts it as removed. Returns whether it existed. */
     public boolean delete(Revision revision) {
         byte[] key = Layout.revisionKey(revision);
-        // A store of short values does without the read.
-        ByteBuffer record = paddingBytes == 0 && dictionaries.savedBytes() == 0 ? null : txn.get(Layout.REV, key);
+        ByteBuffer record = anyCounted ? txn.get(Layout.REV, key) : null;
         if (record != null) {
             removed(record);
         }

@@ -733,7 +733,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /** {@link #totalSize} and {@link #sizeInUse} of one moment. As in etcd, the first is never below the second. */
     public StoreSizes sizes() {
         long inUse = sizeInUse();
-        return new StoreSizes(Math.max(sizeOnDisk() - overheadBytes() + savedBytes(), inUse), inUse);
+        return new StoreSizes(Math.max(fileBytesWithoutOverhead() + savedBytes(), inUse), inUse);
     }
 
     /**
@@ -747,6 +747,11 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /** What the backend's file has and etcd's does not: the key index, and the padding of long records. Thread-safe. */
     public long overheadBytes() {
         return state.backend().sizeInUse(Layout.INDEX_TABLES) + state.paddingBytes();
+    }
+
+    /** The size of the backend's file, with its free pages and without the {@link #overheadBytes}. Thread-safe. */
+    public long fileBytesWithoutOverhead() {
+        return sizeOnDisk() - overheadBytes();
     }
 
     /** Whether a compaction waits for a reader that needs what it would remove. Thread-safe. */

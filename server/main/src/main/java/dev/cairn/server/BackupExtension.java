@@ -41,7 +41,7 @@ final class BackupExtension implements Extension {
                 ScheduledBackups.openLink(state.walDirectory(), state.identity().clusterId(), upgraded),
                 BackupRoom.beside(
                         List.of(config.memberDir(), state.walDirectory()),
-                        () -> Math.max(0, quota + store.overheadBytes() - store.sizeOnDisk())),
+                        () -> Math.max(0, quota - store.fileBytesWithoutOverhead())),
                 name -> resources.threadOwner.newPool(name, 1),
                 Clock.systemUTC(),
                 NanoClock.SYSTEM);

@@ -95,6 +95,11 @@ public final class SimBackend {
         }
 
         @Override
+        public int paddingBytes(int keyBytes, int valueBytes) {
+            return txn.paddingBytes(keyBytes, valueBytes);
+        }
+
+        @Override
         public void commit() {
             disk.beforeOperation();
             reader.run();

@@ -14,11 +14,6 @@ import org.lmdbjava.Txn;
 
 /** The write transaction. Confined to the thread that opened it, because LMDB's writer lock is. */
 final class LmdbWriteTxn implements WriteTxn {
-    private static final int PAGE_HEADER_BYTES = 16;
-
-    /** The header of a node, and the pointer to it in its page. */
-    private static final int NODE_BYTES = 10;
-
     private final LmdbBackend backend;
     private final LmdbEnvironment environment;
     private final Txn<ByteBuffer> txn;
@@ -93,8 +88,9 @@ final class LmdbWriteTxn implements WriteTxn {
     public int paddingBytes(int keyBytes, int valueBytes) {
         int pageBytes = backend.pageBytes();
         // A leaf must hold two nodes. The value of a longer node goes to overflow pages, after one header.
-        boolean inLeaf = NODE_BYTES + keyBytes + valueBytes <= (pageBytes - PAGE_HEADER_BYTES) / 2;
-        return inLeaf ? 0 : Math.floorMod(-(PAGE_HEADER_BYTES + valueBytes), pageBytes);
+        int nodeAndOffsetBytes = PageCheck.NODE_BYTES + keyBytes + valueBytes + Character.BYTES;
+        boolean inLeaf = nodeAndOffsetBytes <= (pageBytes - PageCheck.HEADER_BYTES) / 2;
+        return inLeaf ? 0 : Math.floorMod(-(PageCheck.HEADER_BYTES + valueBytes), pageBytes);
     }
 
     @Override

@@ -33,7 +33,7 @@ import java.util.Optional;
  * <p>Integers have the byte order of the machine. A value of the free list is a count and as many page numbers.
  */
 public final class PageCheck {
-    private static final int HEADER_BYTES = 16;
+    static final int HEADER_BYTES = 16;
     private static final int FLAGS = 10;
     private static final int LOWER = 12;
     private static final int UPPER = 14;
@@ -43,7 +43,7 @@ public final class PageCheck {
     private static final int PAGE_BYTES_MIN = 4096;
     private static final int PAGE_BYTES_MAX = 32768;
 
-    private static final int NODE_BYTES = 8;
+    static final int NODE_BYTES = 8;
     private static final int NODE_FLAGS = 4;
     private static final int NODE_KEY_LENGTH = 6;
     private static final int LONG_VALUE = 1;

@@ -49,7 +49,7 @@ public final class FileLimit implements Duty {
         if (running) {
             return 0;
         }
-        long fileBytes = store.sizeOnDisk() - store.overheadBytes();
+        long fileBytes = store.fileBytesWithoutOverhead();
         boolean tooLarge = quota.limitBytes() > 0 && fileBytes - slackBytes > quota.limitBytes();
         failed = failed && tooLarge;
         quota.fileTooLarge(failed);

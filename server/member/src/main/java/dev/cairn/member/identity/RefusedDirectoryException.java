@@ -42,8 +42,8 @@ public final class RefusedDirectoryException extends Exception {
     private static String message(ServerConfig config, String member, Collection<Long> peers) {
         return "member " + member + " is refused: it is known to " + list(peers)
                 + " by another data directory than " + config.dataDir() + ", so it may have lost votes and writes."
-                + " Check that its volume is mounted. Start it on its former directory, or replace it: etcdctl member remove "
-                + member
+                + " Check that its volume is mounted. Start it on its former directory, or replace it:"
+                + " etcdctl member remove " + member
                 + ", etcdctl member add " + config.name() + " --peer-urls="
                 + String.join(",", EtcdUrl.texts(config.initialAdvertisePeerUrls()))
                 + ", then start it with --initial-cluster-state=existing and an empty data directory."
