@@ -13,6 +13,8 @@ public interface WatchOutput {
         RESPONSE_TOO_LARGE,
         /** The client continued to send requests although {@link WatchStream#acceptsRequests} returned false. */
         TOO_MANY_REQUESTS,
+        /** The stream's work has thrown an exception, for example because a previous value is damaged. */
+        INTERNAL,
     }
 
     /**

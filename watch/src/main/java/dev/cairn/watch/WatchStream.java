@@ -101,8 +101,7 @@ public final class WatchStream {
      * content is ignored.
      */
     public void onRequest(WatchRequest request) {
-        confinement.enter();
-        try {
+        run(() -> {
             if (closed || !hasRoom()) {
                 return;
             }
@@ -113,9 +112,7 @@ public final class WatchStream {
                 case REQUESTUNION_NOT_SET -> {}
             }
             drain(false);
-        } finally {
-            confinement.exit();
-        }
+        });
     }
 
     /**
@@ -124,16 +121,13 @@ public final class WatchStream {
      * permissions.
      */
     public void refuse(WatchCreateRequest request, String cancelReason) {
-        confinement.enter();
-        try {
+        run(() -> {
             if (closed || !hasRoom()) {
                 return;
             }
             refuse(request.getStartRevision() < 0 ? COMPACTED : cancelReason);
             drain(false);
-        } finally {
-            confinement.exit();
-        }
+        });
     }
 
     /**
@@ -160,24 +154,14 @@ public final class WatchStream {
 
     /** The transport is ready for responses again. */
     public void onReady() {
-        confinement.enter();
-        try {
-            drain(false);
-        } finally {
-            confinement.exit();
-        }
+        run(() -> drain(false));
     }
 
     /**
      * The client has disconnected, or the server ended the call: releases everything at once. May be called repeatedly.
      */
     public void close() {
-        confinement.enter();
-        try {
-            release();
-        } finally {
-            confinement.exit();
-        }
+        run(this::release);
     }
 
     /** The number of pending bytes. Called by any thread. */
@@ -192,14 +176,7 @@ public final class WatchStream {
 
     /** Ends the stream on its executor because the hub is closed. Called by any thread. */
     void stopLater() {
-        output.execute(() -> {
-            confinement.enter();
-            try {
-                fail(WatchOutput.Failure.STOPPED);
-            } finally {
-                confinement.exit();
-            }
-        });
+        output.execute(() -> run(() -> fail(WatchOutput.Failure.STOPPED)));
     }
 
     /**
@@ -207,14 +184,23 @@ public final class WatchStream {
      * thread.
      */
     void tickLater() {
-        output.execute(() -> {
-            confinement.enter();
-            try {
-                tick();
-            } finally {
-                confinement.exit();
-            }
-        });
+        output.execute(() -> run(this::tick));
+    }
+
+    /**
+     * Runs one step of the stream's work. An exception ends the stream, because it leaves a turn half done: the next
+     * turn would send that turn's events to another watcher, and skip the events of that watcher.
+     */
+    private void run(Runnable step) {
+        confinement.enter();
+        try {
+            step.run();
+        } catch (RuntimeException | Error e) {
+            fail(WatchOutput.Failure.INTERNAL);
+            throw e;
+        } finally {
+            confinement.exit();
+        }
     }
 
     // Requests.
@@ -350,12 +336,7 @@ public final class WatchStream {
     // Responses.
 
     private void drainAsScheduled() {
-        confinement.enter();
-        try {
-            drain(true);
-        } finally {
-            confinement.exit();
-        }
+        run(() -> drain(true));
     }
 
     private void drain(boolean asScheduled) {

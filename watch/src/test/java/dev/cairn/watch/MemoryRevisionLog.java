@@ -44,6 +44,7 @@ final class MemoryRevisionLog implements RevisionLog {
     private final Set<HeldHistory> holds = ConcurrentHashMap.newKeySet();
     private long compacted = -1;
     private long reads;
+    private @Nullable Revision damaged;
     private volatile Runnable betweenEvents = () -> {};
     private final AtomicLong eventsUntilFailure = new AtomicLong(-1);
 
@@ -126,6 +127,11 @@ final class MemoryRevisionLog implements RevisionLog {
     /** Lets one read fail once this many more events were passed on, as when a snapshot replaces the store. */
     void failAfter(long events) {
         eventsUntilFailure.set(events);
+    }
+
+    /** Lets each later read of this key-value fail, as a wrong checksum does. */
+    synchronized void damage(Revision revision) {
+        damaged = revision;
     }
 
     /** The number of calls of {@link #read}. */
@@ -242,6 +248,9 @@ final class MemoryRevisionLog implements RevisionLog {
 
     @Override
     public synchronized @Nullable ByteString keyValueAt(Revision revision) {
+        if (revision.equals(damaged)) {
+            throw new IllegalStateException("damaged");
+        }
         Long replaced = replacedAt.get(revision);
         return replaced != null && replaced <= compacted ? null : values.get(revision);
     }

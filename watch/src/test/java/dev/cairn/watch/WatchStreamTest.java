@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Event;
+import dev.cairn.mvcc.Revision;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchProgressRequest;
@@ -454,6 +455,24 @@ class WatchStreamTest {
         assertThat(late.runTask()).isTrue();
         assertThat(late.failure()).isEqualTo(WatchOutput.Failure.STOPPED);
         assertThat(hub.streams()).isZero();
+    }
+
+    /** Otherwise the next watcher would get the events of the failed response in place of its own. */
+    @Test
+    void shouldEndTheStreamWhenAResponseCannotBeBuilt() {
+        put("a", "1");
+        create(request -> request.setPrevKv(true));
+        create(request -> request.setKey(utf8("b")));
+        log.damage(new Revision(2, 0));
+        put("a", "2");
+        put("b", "1");
+
+        assertThatThrownBy(this::run).hasMessage("damaged");
+
+        assertThat(drain(WatchRequest.getDefaultInstance())).isEmpty();
+        assertThat(output.failure()).isEqualTo(WatchOutput.Failure.INTERNAL);
+        assertThat(hub.watchers()).isZero();
+        assertThat(hub.bytesPending()).isZero();
     }
 
     @Test

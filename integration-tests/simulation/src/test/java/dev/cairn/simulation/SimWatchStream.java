@@ -141,7 +141,10 @@ final class SimWatchStream implements WatchOutput {
 
     @Override
     public void fail(Failure failure) {
-        throw new AssertionError("watch: the member ends a stream: " + failure);
+        // After an internal failure, the stream throws the cause, which says more.
+        if (failure != Failure.INTERNAL) {
+            throw new AssertionError("watch: the member ends a stream: " + failure);
+        }
     }
 
     private void receive(EncodedResponse encoded) {

@@ -205,6 +205,11 @@ public final class WatchService {
                     switch (failure) {
                         case STOPPED -> EtcdError.STOPPED.asException();
                         case TOO_MANY_REQUESTS -> EtcdError.TOO_MANY_REQUESTS.asException();
+                        // Clients resume their watches after this code.
+                        case INTERNAL ->
+                            Status.UNAVAILABLE
+                                    .withDescription("the member failed to send events; its log has the cause")
+                                    .asRuntimeException();
                         case RESPONSE_TOO_LARGE ->
                             Status.RESOURCE_EXHAUSTED
                                     .withDescription("the events of one revision exceed the maximum message size;"
