@@ -63,26 +63,27 @@ final class Calls {
      */
     static void runOn(Executor executor, StreamObserver<?> call, Runnable work) {
         try {
-            executor.execute(() -> {
-                try {
-                    if (!(call instanceof ServerCallStreamObserver<?> server && server.isCancelled())) {
-                        work.run();
-                    }
-                } catch (OutOfMemoryError e) {
-                    OutOfMemory.check(e);
-                    refuse(call, EtcdError.RESPONSE_TOO_LARGE);
-                } catch (RuntimeException | Error e) {
-                    call.onError(Status.INTERNAL
-                            .withDescription(e.toString())
-                            .withCause(e)
-                            .asRuntimeException());
-                    if (e instanceof Error error) {
-                        throw error;
-                    }
-                }
-            });
+            executor.execute(() -> run(call, work));
         } catch (RejectedExecutionException e) {
             refuse(call, EtcdError.TOO_MANY_REQUESTS);
+        }
+    }
+
+    /** Runs the call's work on this thread, unless the call has ended. An exception ends only this call. */
+    static void run(StreamObserver<?> call, Runnable work) {
+        try {
+            if (!(call instanceof ServerCallStreamObserver<?> server && server.isCancelled())) {
+                work.run();
+            }
+        } catch (OutOfMemoryError e) {
+            OutOfMemory.check(e);
+            refuse(call, EtcdError.RESPONSE_TOO_LARGE);
+        } catch (RuntimeException | Error e) {
+            call.onError(
+                    Status.INTERNAL.withDescription(e.toString()).withCause(e).asRuntimeException());
+            if (e instanceof Error error) {
+                throw error;
+            }
         }
     }
 

@@ -154,13 +154,11 @@ public final class KvService {
         return new Calls.Forwarding<>(call) {
             @Override
             public void complete(AuthInfo who) {
-                if (isShort.getAsBoolean()) {
-                    read.run(who, MvccStore.UNSLICED);
-                    return;
-                }
-                Calls.runOn(readers.of(caller.connection()), call, () -> {
-                    if (!isAbandoned()) {
-                        read.run(who, readers::endSlice);
+                Calls.run(call, () -> {
+                    if (isShort.getAsBoolean()) {
+                        read.run(who, MvccStore.UNSLICED);
+                    } else {
+                        Calls.runOn(readers.of(caller.connection()), call, () -> read.run(who, readers::endSlice));
                     }
                 });
             }

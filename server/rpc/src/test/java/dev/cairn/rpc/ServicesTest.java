@@ -32,6 +32,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.membership.Reconfiguration;
+import dev.cairn.member.thread.FairReads;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.version.Downgrades;
 import dev.cairn.mvcc.LeasedKey;
@@ -42,6 +43,7 @@ import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
@@ -50,6 +52,7 @@ import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.MemberPromoteRequest;
 import dev.cairn.proto.etcdserverpb.MemberPromoteResponse;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
 import dev.cairn.raft.PeerProgress;
@@ -60,6 +63,7 @@ import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.storage.snapshot.SnapshotStreams;
+import dev.cairn.threads.ThreadOwner;
 import io.grpc.BindableService;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -159,6 +163,32 @@ class ServicesTest {
         assertThat(call.responses).extracting(LeaseKeepAliveResponse::getID).isSorted();
         assertThat(call.requested).isEqualTo(sent + 1);
         assertThat(call.status).isEqualTo(Status.OK);
+    }
+
+    /** The read gate completes many reads in one task, so an exception would leave all later ones unanswered. */
+    @Test
+    void shouldFailOnlyTheCallWhoseShortReadThrows() {
+        List<Completion<Long>> waiting = new ArrayList<>();
+        KvService kv = new KvService(
+                store,
+                (request, completion) -> completion.fail(EtcdError.TIMEOUT),
+                waiting::add,
+                proposal -> null,
+                withoutAuthentication(),
+                headers,
+                new FairReads(new ThreadOwner(), clock),
+                128,
+                1 << 20);
+        var call = new RecordedCall<>(KVGrpc.getRangeMethod());
+        var listener = CalledService.start(kv::bind, call, new Metadata());
+        listener.onMessage(
+                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build());
+        listener.onHalfClose();
+        store.close();
+
+        waiting.get(0).complete(1L);
+
+        assertThat(call.status).extracting(Status::getCode).isEqualTo(Status.Code.INTERNAL);
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -148,9 +149,17 @@ public final class LocalCalls implements MemberCalls {
         private void deliver(Response<R> response) {
             if (ended) {
                 response.discard();
-            } else {
-                onMessage.accept(response.read(Long.MAX_VALUE));
+                return;
             }
+            R message;
+            try {
+                message = response.read(Long.MAX_VALUE);
+            } catch (StatusRuntimeException e) {
+                cancel();
+                onClosed.accept(e.getStatus());
+                return;
+            }
+            onMessage.accept(message);
         }
 
         @Override

@@ -18,10 +18,14 @@ import dev.cairn.rpc.Caller;
 import dev.cairn.rpc.RecordedCall;
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,11 +113,14 @@ class LocalCallsTest {
         }
     }
 
-    /** Creates the inner calls of an outer call, whose context contains the caller and is cancelled afterwards. */
     @BeforeEach
     void begin() {
-        LocalCalls.Services services =
-                new LocalCalls.Services(List.of(leases.bindService(), watches.bindService()), renewals);
+        begin(watches.bindService());
+    }
+
+    /** Creates the inner calls of an outer call, whose context contains the caller and is cancelled afterwards. */
+    private void begin(ServerServiceDefinition watch) {
+        LocalCalls.Services services = new LocalCalls.Services(List.of(leases.bindService(), watch), renewals);
         Context.CancellableContext outer =
                 Context.current().withValue(WHO, "somebody").withCancellation();
         outer.run(() -> {
@@ -206,6 +213,43 @@ class LocalCallsTest {
         watches.call().onError(EtcdError.STOPPED.asException());
         runTasks();
         assertThat(events).endsWith("closed UNAVAILABLE");
+    }
+
+    /** A long response is read from the store when it is delivered, and the store may have given it up by then. */
+    @Test
+    void shouldEndAWatchWhoseResponseCannotBeRead() {
+        MethodDescriptor<WatchRequest, InputStream> encoded = WatchGrpc.getWatchMethod().toBuilder(
+                        WatchGrpc.getWatchMethod().getRequestMarshaller(), new AsItIs())
+                .build();
+        begin(ServerServiceDefinition.builder(WatchGrpc.SERVICE_NAME)
+                .addMethod(encoded, (call, metadata) -> {
+                    // This field is cut off after its length.
+                    call.sendMessage(new ByteArrayInputStream(new byte[] {0x5a, 100}));
+                    return new ServerCall.Listener<>() {
+                        @Override
+                        public void onCancel() {
+                            events.add("cancelled");
+                        }
+                    };
+                })
+                .build());
+
+        watch().next();
+        runTasks();
+
+        assertThat(events).containsExactly("closed UNAVAILABLE", "cancelled");
+    }
+
+    private static final class AsItIs implements MethodDescriptor.Marshaller<InputStream> {
+        @Override
+        public InputStream stream(InputStream value) {
+            return value;
+        }
+
+        @Override
+        public InputStream parse(InputStream stream) {
+            return stream;
+        }
     }
 
     private MemberCalls.Watch watch() {
