@@ -120,7 +120,10 @@ public final class ResponseRetention {
      */
     DeferredKeyValues stored(int field, long main) throws KvException {
         Factory from = Objects.requireNonNull(factory);
-        CompactionPins.Pin pin = from.pins.pin(CompactionPins.IDLE_MAX_NANOS, main);
+        // A range between two writes of a transaction reads a revision that is not complete yet. The second write may
+        // supersede what the range shows, so even a compaction at that revision must respect the pin.
+        long pinned = Math.min(main, from.state.current());
+        CompactionPins.Pin pin = from.pins.pin(CompactionPins.IDLE_MAX_NANOS, pinned);
         DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, memory.share());
         addDeferred(range);
         if (main < from.state.compacted()) {
