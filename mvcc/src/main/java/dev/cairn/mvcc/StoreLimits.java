@@ -28,6 +28,7 @@ package dev.cairn.mvcc;
  * @param shortReadEntriesMax the most entries of a short range in the backend, and in the overlay, with deleted keys
  * @param sortedPrefixBytes the beginning of each value that a sort by value keeps in memory
  * @param spaceRecordsPerStep the records that a scan of the used space reads in one transaction
+ * @param versionCopyBytesMax the memory for removed versions that responses still need; beyond it a compaction waits
  */
 public record StoreLimits(
         int partChanges,
@@ -54,6 +55,7 @@ public record StoreLimits(
         int shortReadEntriesMax,
         int sortedPrefixBytes,
         int spaceRecordsPerStep,
+        long versionCopyBytesMax,
         Counts counts,
         LeaseScan leaseScan) {
     public static final StoreLimits DEFAULT = new StoreLimits(
@@ -81,6 +83,7 @@ public record StoreLimits(
             /* shortReadEntriesMax= */ 32,
             /* sortedPrefixBytes= */ 64,
             /* spaceRecordsPerStep= */ 2000,
+            /* versionCopyBytesMax= */ 128 << 20,
             new Counts(64, 256, 1024, 16, 64, 16 << 20),
             new LeaseScan(20_000, 1024));
 

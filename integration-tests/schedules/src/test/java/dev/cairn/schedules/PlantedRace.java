@@ -49,6 +49,12 @@ enum PlantedRace {
                     Sources.STORE + "flush/StoreFlusher.java",
                     "return state.backend().defragment(throttle);",
                     "state.backend().defragment(throttle).close(); return () -> {};")),
+    /** A response that is dropped during a read takes its missing copies for damage. */
+    COPIES_DROPPED_DURING_READ(
+            Scenario.RESPONSE,
+            321,
+            "is missing",
+            new Edit(Sources.STORE + "range/DeferredKeyValues.java", "checkPin();\n        throw", "throw")),
     /** The thread that runs the Raft loop misses input that arrives during its turn. */
     INPUT_LEFT_BEHIND(
             Scenario.LOOPS,

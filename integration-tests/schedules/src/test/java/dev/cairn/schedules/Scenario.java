@@ -5,6 +5,7 @@ enum Scenario {
     WATCH(schedule -> new WatchScenario(schedule).run()),
     STORE(schedule -> StoreScenario.inMemory(schedule).run()),
     DEFRAGMENT(schedule -> StoreScenario.onLmdb(schedule).run()),
+    RESPONSE(schedule -> new ResponseScenario(schedule).run()),
     LOOPS(schedule -> new LoopsScenario(schedule).run()),
     STOP(schedule -> new StopScenario(schedule).run()),
     LEASES(schedule -> new LeaseScenario(schedule).run()),

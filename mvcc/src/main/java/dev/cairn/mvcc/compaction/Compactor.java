@@ -17,6 +17,7 @@ import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import dev.cairn.mvcc.view.StoreState;
+import dev.cairn.mvcc.view.VersionCopies;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -49,7 +50,8 @@ import org.jspecify.annotations.Nullable;
  * and {@code WriteScope}.
  *
  * <p><b>Pins.</b> While a reader such as a {@code StoreImage} pins revisions ({@link CompactionPins}), nothing from
- * the first held revision on is examined.
+ * the first held revision on is examined. A response to a client gets copies of the versions that it needs instead, as
+ * long as they fit ({@link VersionCopies}).
  *
  * <p><b>Threads.</b> {@link #request} is called by the apply loop; everything else by the thread that has the flusher's
  * lock.
@@ -325,9 +327,10 @@ public final class Compactor {
         try (WriteTxn txn = state.backend().write()) {
             FailPoint.COMPACT_AFTER_ACQUIRED_BATCH_TX_LOCK.hit();
             List<Candidate> batch = candidates(txn, current, firstPinned);
+            int removable = copyForResponses(txn, batch, current.request.revision());
             RevisionTotals totals = new RevisionTotals(txn);
             long removed = 0;
-            for (Candidate candidate : batch) {
+            for (Candidate candidate : batch.subList(0, removable)) {
                 removed += remove(txn, totals, candidate, current.request.revision());
                 ByteString deleted = candidate.tombstoneKey();
                 if (deleted != null && candidate.revision().main() == current.request.revision()) {
@@ -336,7 +339,8 @@ public final class Compactor {
             }
             totals.write();
             current.removed += removed;
-            boolean completed = batch.size() < batchMax && firstPinned > current.request.revision();
+            boolean completed =
+                    removable == batch.size() && batch.size() < batchMax && firstPinned > current.request.revision();
             if (completed) {
                 FailPoint.COMPACT_BEFORE_SET_FINISHED_COMPACT.hit();
                 SmallTables.write(
@@ -344,6 +348,8 @@ public final class Compactor {
                         SmallTables.stored(Table.META),
                         Layout.META_FINISHED_COMPACTION,
                         Layout.compaction(current.request.revision()));
+            } else if (removable < batch.size()) {
+                current.position = Layout.revisionKey(batch.get(removable).revision());
             } else if (batch.size() < batchMax) {
                 current.position = Layout.revisionKey(firstPinned, 0);
             } else {
@@ -385,6 +391,45 @@ public final class Compactor {
             }
         }
         return batch;
+    }
+
+    /** Returns the number of candidates, from the first, whose predecessors no response needs in the store any more. */
+    private int copyForResponses(WriteTxn txn, List<Candidate> batch, long compaction) {
+        List<CompactionPins.Pin> responses = pins.takingCopies(compaction);
+        if (responses.isEmpty()) {
+            return batch.size();
+        }
+        int copied = 0;
+        while (copied < batch.size() && copyPredecessor(txn, batch.get(copied), responses)) {
+            copied++;
+        }
+        return copied;
+    }
+
+    /** Returns false if a response needs the predecessor and has no room for it. */
+    private boolean copyPredecessor(WriteTxn txn, Candidate candidate, List<CompactionPins.Pin> responses) {
+        Revision previous = candidate.previous();
+        ByteBuffer record = previous == null ? null : txn.get(Layout.REV, Layout.revisionKey(previous));
+        if (previous == null || record == null || RevisionRecord.isTombstone(record)) {
+            return true;
+        }
+        ByteString key = RevisionRecord.keyOf(record);
+        List<CompactionPins.Pin> needing = responses.stream()
+                .filter(pin -> pin.needsCopy(key, previous, candidate.revision()))
+                .toList();
+        if (needing.isEmpty()) {
+            return true;
+        }
+        VersionCopies.Copy copy = new VersionCopies.Copy(
+                previous,
+                RevisionRecord.idOf(previous, record),
+                state.revisions().keyValue(txn, record));
+        for (CompactionPins.Pin pin : needing) {
+            if (!pin.keep(copy, candidate.revision())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static long remove(WriteTxn txn, RevisionTotals totals, Candidate candidate, long compacted) {

@@ -11,15 +11,16 @@ import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.HistoryReader;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
+import dev.cairn.mvcc.view.VersionCopies;
 import java.nio.ByteBuffer;
 
 /**
  * A list of key-values of which only the revisions and the total length are kept in memory. The key-values are read
  * from the store in pieces; each call of {@link #read} is one short transaction.
  *
- * <p><b>Compaction</b> does not remove them until this list is closed ({@link CompactionPins}). The delay is limited: a
- * compaction does not wait for a list that was not read for {@link CompactionPins#IDLE_MAX_NANOS}, and the next read
- * fails.
+ * <p><b>Compaction</b> copies those that it removes ({@link VersionCopies}). If the copies do not fit, it waits until
+ * this list is closed ({@link CompactionPins}). It does not wait for a list that was not read for
+ * {@link CompactionPins#IDLE_MAX_NANOS}; the next read then fails.
  *
  * <p><b>Damage.</b> The client is told the total length before any key-value is read. If the key-values turn out to
  * have another length, or to belong to other keys than those that were counted, the response is broken off.
@@ -102,9 +103,7 @@ final class DeferredKeyValues extends DeferredRange {
         }
         try (ReadView view = state.open()) {
             // Checked after the view was opened: what is removed from now on is still in the view.
-            if (pin.isBroken()) {
-                throw new KvException(Reason.COMPACTED);
-            }
+            checkPin();
             while (target.hasRemaining() && left.hasNext()) {
                 ByteBuffer keyValue = keyValue(view, left.next());
                 if (actual.encodedBytes > expected.encodedBytes || !left.hasNext() && !actual.isLike(expected)) {
@@ -132,24 +131,34 @@ final class DeferredKeyValues extends DeferredRange {
         }
     }
 
-    /** Finds the key-value in the overlay or the backend, where it may be compressed. */
-    private ByteBuffer keyValue(ReadView view, Revision revision) {
+    /** Finds the key-value in the overlay, in the backend, where it may be compressed, or among the pin's copies. */
+    private ByteBuffer keyValue(ReadView view, Revision revision) throws KvException {
         Version recent = HistoryReader.recent(view, revision);
-        ByteBuffer keyValue;
-        Revision id;
         if (recent != null) {
-            id = recent.state().id();
-            keyValue = recent.keyValue().asReadOnlyByteBuffer();
-        } else {
-            ByteBuffer record = view.record(revision);
-            if (record == null || RevisionRecord.isTombstone(record)) {
-                throw state.damaged("a live key refers to revision " + revision + ", which is missing or a tombstone");
-            }
-            id = RevisionRecord.idOf(revision, record);
-            keyValue = RevisionRecord.stored(record);
+            return counted(recent.state().id(), recent.keyValue().asReadOnlyByteBuffer());
         }
+        ByteBuffer record = view.record(revision);
+        if (record != null && !RevisionRecord.isTombstone(record)) {
+            return counted(RevisionRecord.idOf(revision, record), RevisionRecord.stored(record));
+        }
+        VersionCopies.Copy copy = pin.copyOf(revision);
+        if (copy != null) {
+            return counted(copy.id(), copy.keyValue().asReadOnlyByteBuffer());
+        }
+        // The pin may have been broken, and have dropped its copies, since the view was opened.
+        checkPin();
+        throw state.damaged("a live key refers to revision " + revision + ", which is missing or a tombstone");
+    }
+
+    private ByteBuffer counted(Revision id, ByteBuffer keyValue) {
         actual.add(id, CompressedKeyValue.length(keyValue));
         return keyValue;
+    }
+
+    private void checkPin() throws KvException {
+        if (pin.isBroken()) {
+            throw new KvException(Reason.COMPACTED);
+        }
     }
 
     /** Releases the memory, and lets compaction remove the revisions. */

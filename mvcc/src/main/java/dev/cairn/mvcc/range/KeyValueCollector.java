@@ -1,6 +1,7 @@
 package dev.cairn.mvcc.range;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.view.RangeCursor;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyValueCollector {
     private final ResponseRetention retention;
     private final int field;
+    private final KeyRange range;
     private final long main;
     private final List<ByteString> kept = new ArrayList<>();
     private @Nullable DeferredKeyValues stored;
@@ -22,11 +24,13 @@ public final class KeyValueCollector {
 
     /**
      * @param field the number of the response field that holds the key-values
+     * @param range contains all their keys
      * @param main the revision at which each of them is the newest version of its key
      */
-    public KeyValueCollector(ResponseRetention retention, int field, long main) {
+    public KeyValueCollector(ResponseRetention retention, int field, KeyRange range, long main) {
         this.retention = retention;
         this.field = field;
+        this.range = range;
         this.main = main;
     }
 
@@ -52,7 +56,7 @@ public final class KeyValueCollector {
     /** Adds a key-value that stays in the store until the response is written. */
     public void defer(Revision revision, Revision id, int bytes) throws KvException {
         if (stored == null) {
-            stored = retention.stored(field, main);
+            stored = retention.stored(field, range, main);
         }
         stored.add(revision, id, bytes);
     }

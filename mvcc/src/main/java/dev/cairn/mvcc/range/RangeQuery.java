@@ -80,7 +80,7 @@ public final class RangeQuery {
     private RangeResult inKeyOrder(
             RangeCursor cursor, long keysMax, long main, long headerRevision, ResponseRetention retention)
             throws KvException {
-        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
+        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, range, main);
         DeferredKeys keys = request.getKeysOnly() && retention.joinsKeys() ? list.joinKeys() : null;
         for (long passed = 0; passed < keysMax && cursor.next(); passed++) {
             if (keys != null) {
@@ -119,11 +119,11 @@ public final class RangeQuery {
         }
     }
 
-    private static KeyValueCollector listOf(
+    private KeyValueCollector listOf(
             ReadView view, SortedKeys sorted, long limit, long main, ResponseRetention retention) throws KvException {
         List<SortedKeys.Key> keys = sorted.sorted();
         int size = limit == 0 ? keys.size() : (int) Math.min(keys.size(), limit);
-        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, main);
+        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, range, main);
         for (SortedKeys.Key key : keys.subList(0, size)) {
             ByteString keyOnly = key.keyOnly();
             if (keyOnly != null) {

@@ -1,15 +1,18 @@
 package dev.cairn.mvcc.range;
 
 import com.google.protobuf.MessageLite;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.StoreState;
+import dev.cairn.mvcc.view.VersionCopies;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,14 +51,23 @@ public final class ResponseRetention {
 
     /** What the responses of one store have in common. Thread-safe. */
     public static final class Factory {
+        /**
+         * {@link VersionCopies} get at most {@code 1 / COPY_SHARE} as much memory as responses. Their budget is
+         * separate, so that a paused client cannot make another request fail.
+         */
+        private static final int COPY_SHARE = 4;
+
         private final StoreState state;
         private final CompactionPins pins;
         private final ResponseMemory memory;
+        private final AtomicLong freeCopyBytes;
 
         public Factory(StoreState state, CompactionPins pins, ResponseMemory memory) {
             this.state = state;
             this.pins = pins;
             this.memory = memory;
+            this.freeCopyBytes =
+                    new AtomicLong(Math.min(state.limits().versionCopyBytesMax(), memory.bytesMax() / COPY_SHARE));
         }
 
         /**
@@ -115,15 +127,17 @@ public final class ResponseRetention {
      * Opens a list of key-values that stay in the store until the response is sent.
      *
      * @param field the number of the response field that holds them
+     * @param keys contains all their keys
      * @param main the revision at which each of them is the newest version of its key
      * @throws KvException COMPACTED when that revision was compacted while the request was evaluated
      */
-    DeferredKeyValues stored(int field, long main) throws KvException {
+    DeferredKeyValues stored(int field, KeyRange keys, long main) throws KvException {
         Factory from = Objects.requireNonNull(factory);
         // A range between two writes of a transaction reads a revision that is not complete yet. The second write may
         // supersede what the range shows, so even a compaction at that revision must respect the pin.
         long pinned = Math.min(main, from.state.current());
-        CompactionPins.Pin pin = from.pins.pin(CompactionPins.IDLE_MAX_NANOS, pinned);
+        CompactionPins.Pin pin =
+                from.pins.pin(CompactionPins.IDLE_MAX_NANOS, pinned, new VersionCopies(keys, from.freeCopyBytes));
         DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, memory.share());
         addDeferred(range);
         if (main < from.state.compacted()) {

@@ -1,8 +1,14 @@
 package dev.cairn.mvcc.view;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.Revision;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps compaction from removing revisions that a {@code StoreImage}, a {@code RevisionTail}, a range or a watcher
@@ -15,6 +21,9 @@ import java.util.Set;
  * <p>A compaction up to revision R keeps everything that a range at R shows. So the pin of a range delays only
  * compactions beyond its revision, and a continuous sequence of ranges cannot delay a compaction forever.
  *
+ * <p>The pin of a response delays nothing while its {@link VersionCopies} have room for what the compactor removes.
+ * From the first version that does not fit, it delays compactions like any other pin.
+ *
  * <p><b>Bound.</b> A compaction that is delayed by a pin older than its age limit breaks that pin. The reader can
  * then no longer be used, and reports so. The pins of clients and backups are also broken when the store needs the
  * room ({@link #breakPinsOf}), because etcd's writes depend on neither.
@@ -22,6 +31,9 @@ import java.util.Set;
 public final class CompactionPins {
     /** The age limit for readers that renew their pin with each piece: one minute. */
     public static final long IDLE_MAX_NANOS = 60_000_000_000L;
+
+    /** In place of a revision, when nothing has to stay in the store. */
+    private static final long NONE = Long.MAX_VALUE;
 
     private final long ageMaxNanos;
 
@@ -47,14 +59,42 @@ public final class CompactionPins {
         private final long ageLimitNanos;
         private final long rangeRevision;
         private final Holder holder;
+        private final @Nullable VersionCopies copies;
         private volatile long sinceNanos = System.nanoTime();
         private volatile long needed;
         private volatile boolean broken;
 
-        private Pin(long ageLimitNanos, long rangeRevision, Holder holder) {
+        private Pin(long ageLimitNanos, long rangeRevision, Holder holder, @Nullable VersionCopies copies) {
             this.holder = holder;
             this.ageLimitNanos = ageLimitNanos;
             this.rangeRevision = rangeRevision;
+            this.copies = copies;
+            this.needed = copies == null ? 0 : NONE;
+        }
+
+        /**
+         * Whether the response may contain a version of the key. That of a transaction can also contain the
+         * transaction's own writes, which have the revision after the pinned one.
+         */
+        public boolean needsCopy(ByteString key, Revision written, Revision superseded) {
+            return copies != null
+                    && written.main() <= rangeRevision + 1
+                    && superseded.main() > rangeRevision
+                    && copies.covers(key);
+        }
+
+        /** Keeps the copy. If it does not fit, pins the revision that has superseded it, and returns false. */
+        public boolean keep(VersionCopies.Copy copy, Revision superseded) {
+            if (Objects.requireNonNull(copies).add(copy)) {
+                return true;
+            }
+            needed = superseded.main();
+            return false;
+        }
+
+        /** The copy of a version that a compaction has removed. A broken pin has none. */
+        public VersionCopies.@Nullable Copy copyOf(Revision revision) {
+            return copies == null ? null : copies.get(revision);
         }
 
         /** From now on only this main revision and later ones are needed. */
@@ -76,12 +116,15 @@ public final class CompactionPins {
             synchronized (pins) {
                 pins.remove(this);
             }
+            if (copies != null) {
+                copies.close();
+            }
         }
     }
 
     /** Pins all revisions. The caller has the flusher's lock, so that no removal is in progress. */
     public Pin pin(Holder holder) {
-        return add(new Pin(ageMaxNanos, -1, holder));
+        return add(new Pin(ageMaxNanos, -1, holder, null));
     }
 
     /**
@@ -93,7 +136,21 @@ public final class CompactionPins {
      * compacted revision.
      */
     public Pin pin(long ageLimitNanos, long main) {
-        return add(new Pin(ageLimitNanos, main, Holder.CLIENT));
+        return add(new Pin(ageLimitNanos, main, Holder.CLIENT, null));
+    }
+
+    /** As {@link #pin(long, long)}, for a response that takes copies of what is removed. The pin closes them. */
+    public Pin pin(long ageLimitNanos, long main, VersionCopies copies) {
+        return add(new Pin(ageLimitNanos, main, Holder.CLIENT, copies));
+    }
+
+    /** The pins that may need copies of what this compaction removes. */
+    public List<Pin> takingCopies(long compaction) {
+        synchronized (pins) {
+            return pins.stream()
+                    .filter(pin -> pin.copies != null && pin.rangeRevision < compaction)
+                    .toList();
+        }
     }
 
     private Pin add(Pin pin) {
@@ -105,21 +162,23 @@ public final class CompactionPins {
 
     /** Breaks the pins of this kind that delay this compaction, and returns their number. */
     public int breakPinsOf(Holder holder, long compaction) {
-        synchronized (pins) {
-            int before = pins.size();
-            pins.removeIf(pin -> {
-                pin.broken = pin.holder == holder && pin.rangeRevision < compaction && pin.needed <= compaction;
-                return pin.broken;
-            });
-            return before - pins.size();
-        }
+        return breakIf(pin -> pin.holder == holder && pin.rangeRevision < compaction && pin.needed <= compaction);
     }
 
     /** Breaks all pins, because the revisions are about to disappear. */
     public void breakAll() {
+        breakIf(pin -> true);
+    }
+
+    private int breakIf(Predicate<Pin> due) {
         synchronized (pins) {
-            pins.forEach(pin -> pin.broken = true);
-            pins.clear();
+            List<Pin> found = pins.stream().filter(due).toList();
+            for (Pin pin : found) {
+                // In this order, so that a reader that misses a copy finds its pin broken.
+                pin.broken = true;
+                pin.close();
+            }
+            return found.size();
         }
     }
 
@@ -130,18 +189,16 @@ public final class CompactionPins {
     public long firstPinned(long compaction) {
         synchronized (pins) {
             if (pins.isEmpty()) {
-                return Long.MAX_VALUE;
+                return NONE;
             }
             long now = System.nanoTime();
-            pins.removeIf(pin -> {
-                pin.broken = pin.rangeRevision < compaction && now - pin.sinceNanos > pin.ageLimitNanos;
-                return pin.broken;
-            });
+            breakIf(pin ->
+                    pin.rangeRevision < compaction && pin.needed != NONE && now - pin.sinceNanos > pin.ageLimitNanos);
             return pins.stream()
                     .filter(pin -> pin.rangeRevision < compaction)
                     .mapToLong(pin -> pin.needed)
                     .min()
-                    .orElse(Long.MAX_VALUE);
+                    .orElse(NONE);
         }
     }
 }

@@ -101,7 +101,7 @@ public final class WriteScope implements AutoCloseable {
         boolean lives = old != null && !old.tombstone();
         KeyValueCollector previous = null;
         if (request.getPrevKv() && old != null) {
-            previous = new KeyValueCollector(retention, PutResponse.PREV_KV_FIELD_NUMBER, base);
+            previous = new KeyValueCollector(retention, PutResponse.PREV_KV_FIELD_NUMBER, KeyRange.single(key), base);
             addPrevious(old, previous);
         }
         ByteString value = request.getValue();
@@ -152,8 +152,9 @@ public final class WriteScope implements AutoCloseable {
     }
 
     public DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
-        KeyValueCollector previous = new KeyValueCollector(retention, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, base);
         KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
+        KeyValueCollector previous =
+                new KeyValueCollector(retention, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, range, base);
         long deleted = 0;
         if (range.isSingle()) {
             deleted += delete(KeyRange.copyOf(range.start()), request.getPrevKv() ? previous : null) ? 1 : 0;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.BucketVisitor;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreOptions;
@@ -18,6 +19,7 @@ import dev.cairn.mvcc.testing.WholeRange;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.HistoryReader;
 import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.VersionCopies;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -29,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -179,26 +182,17 @@ class DeferredRangeTest {
     }
 
     @Test
-    void shouldDelayLaterCompactionsUntilItIsClosed() throws KvException {
-        write(400);
-        boolean[] removed = new boolean[1];
-        RangeResult first = store.range(all().build(), 1000);
-        assertThat(first.deferred()).isNotNull();
-        write(50);
-        store.scheduleCompaction(store.currentRevision(), () -> removed[0] = true);
-        store.applied(++index, 3);
-        store.export(new Nothing());
-        assertThat(removed[0]).isFalse();
-        try (RangeResult second = store.range(all().build(), 1000)) {
-            assertThat(second.deferred())
-                    .as("what it shows is left alone by the compaction that waits")
-                    .isNotNull();
-            first.close();
-            store.export(new Nothing());
-            assertThat(removed[0]).isTrue();
-            assertThat(WholeRange.keyValues(second))
-                    .isEqualTo(store.range(all().build()).keyValues());
-        }
+    void shouldNotBreakAnOldPinThatDelaysNothing() {
+        CompactionPins pins = new CompactionPins(0);
+        CompactionPins.Pin pin = pins.pin(-1, 1, new VersionCopies(KeyRange.single(NO_END), new AtomicLong()));
+        pins.firstPinned(5);
+        assertThat(pin.isBroken()).isFalse();
+
+        Revision written = new Revision(1, 0);
+        assertThat(pin.keep(new VersionCopies.Copy(written, written, NO_END), new Revision(2, 0)))
+                .isFalse();
+        pins.firstPinned(5);
+        assertThat(pin.isBroken()).isTrue();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
@@ -16,6 +17,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,7 +34,7 @@ class LongRangeTest {
     private static final int KEYS = 24;
 
     /**
-     * Less than {@code StoredRest.IDLE_MAX_NANOS}, so that the test notices if compaction only continues after that
+     * Less than {@code CompactionPins.IDLE_MAX_NANOS}, so that the test notices if compaction only continues after that
      * timeout.
      */
     private static final int COMPACTION_SECONDS = 40;
@@ -95,26 +97,58 @@ class LongRangeTest {
         RangeResponse answer = kv.range(ALL);
         assertThat(answer.toBuilder().clearHeader().build()).isEqualTo(expected);
         compact(answer.getHeader().getRevision()).get(COMPACTION_SECONDS, TimeUnit.SECONDS);
+        await().until(() -> responseBytes() == 0);
+    }
+
+    @Test
+    void shouldNotBlockCompactionWhileItsClientPauses() throws Exception {
+        RangeResponse expected = fill();
+        CompletableFuture<RangeResponse> answer = new CompletableFuture<>();
+        ClientCall<RangeRequest, RangeResponse> call = startPaused(answer);
+
+        compact(overwriteLastKey(expected)).get(COMPACTION_SECONDS, TimeUnit.SECONDS);
+
+        assertThat(responseBytes()).as("the response is still in progress").isPositive();
+        call.request(1);
+        assertThat(answer.get().toBuilder().clearHeader().build()).isEqualTo(expected);
     }
 
     @Test
     void shouldNotBlockCompactionAfterItsClientHasLeft() throws Exception {
-        fill();
-        ClientCall<RangeRequest, RangeResponse> call = member.anonymous()
-                .newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT.withMaxInboundMessageSize(Integer.MAX_VALUE));
-        call.start(new ClientCall.Listener<RangeResponse>() {}, new Metadata());
-        call.sendMessage(ALL);
-        call.halfClose();
-        // Sends a second range after the first one, so that the first one has been read. A client that requests no
-        // message still receives one flow-control window of it.
-        RangeResponse meanwhile = kv.range(ALL);
-        PutRequest over = PutRequest.newBuilder()
-                .setKey(meanwhile.getKvs(KEYS - 1).getKey())
-                .build();
-        long revision = kv.put(over).getHeader().getRevision();
-        ListenableFuture<CompactionResponse> compaction = compact(revision);
+        RangeResponse stored = fill();
+        ClientCall<RangeRequest, RangeResponse> call = startPaused(new CompletableFuture<>());
+        ListenableFuture<CompactionResponse> compaction = compact(overwriteLastKey(stored));
         call.cancel("enough", null);
         compaction.get(COMPACTION_SECONDS, TimeUnit.SECONDS);
+        await().until(() -> responseBytes() == 0);
         assertThat(kv.range(ALL).getKvsCount()).isEqualTo(KEYS);
+    }
+
+    /** A client that requests no message receives only one flow-control window of the response. */
+    private ClientCall<RangeRequest, RangeResponse> startPaused(CompletableFuture<RangeResponse> answer) {
+        ClientCall<RangeRequest, RangeResponse> call = member.anonymous()
+                .newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT.withMaxInboundMessageSize(Integer.MAX_VALUE));
+        call.start(
+                new ClientCall.Listener<RangeResponse>() {
+                    @Override
+                    public void onMessage(RangeResponse message) {
+                        answer.complete(message);
+                    }
+                },
+                new Metadata());
+        call.sendMessage(ALL);
+        call.halfClose();
+        await().until(() -> responseBytes() > 0);
+        return call;
+    }
+
+    private long overwriteLastKey(RangeResponse stored) {
+        PutRequest put =
+                PutRequest.newBuilder().setKey(stored.getKvs(KEYS - 1).getKey()).build();
+        return kv.put(put).getHeader().getRevision();
+    }
+
+    private long responseBytes() {
+        return member.server().store().responseMemory().bytesTaken();
     }
 }

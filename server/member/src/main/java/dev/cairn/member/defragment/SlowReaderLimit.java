@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a slow client from filling the store. A long response is read from the store while it is sent, and delays
+ * Keeps a slow client from filling the store. A long response is read from the store while it is sent, and may delay
  * compactions meanwhile. etcd has such a response in memory, so its writes never depend on a reader.
  *
  * <p>The readers are given up once the store has used half of the room that it had when the wait began. A store that

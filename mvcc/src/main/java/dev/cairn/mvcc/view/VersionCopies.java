@@ -1,0 +1,84 @@
+package dev.cairn.mvcc.view;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.Revision;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The versions that compactions have removed from the store while one response still needed them. With these copies, a
+ * compaction need not wait for a slow client. Thread-safe: the compactor adds, and the response's thread reads.
+ *
+ * <p>For example, a client pauses in a range of the keys a, b and c at revision 10. Then b is written at 11 and at 12,
+ * and a compaction at 12 removes its two older versions. The version that was current at 10 is copied here before the
+ * removal is committed. So the response finds a and c in the store, and b here.
+ *
+ * <p><b>Bound.</b> The copies of all responses of a store share one budget.
+ */
+public final class VersionCopies implements AutoCloseable {
+    /** The approximate heap that a copy takes besides its key-value. */
+    private static final int OVERHEAD_BYTES = 160;
+
+    private final KeyRange keys;
+    private final AtomicLong freeBytes;
+
+    /** Null after the close. */
+    @GuardedBy("this")
+    private @Nullable Map<Revision, Copy> copies = new HashMap<>();
+
+    @GuardedBy("this")
+    private long bytes;
+
+    /**
+     * One version of a key.
+     *
+     * @param id the id of the key
+     * @param keyValue not compressed, because a compaction may also remove the dictionary
+     */
+    public record Copy(Revision revision, Revision id, ByteString keyValue) {}
+
+    /**
+     * @param keys contains all keys of the response
+     * @param freeBytes what is left of the shared budget
+     */
+    public VersionCopies(KeyRange keys, AtomicLong freeBytes) {
+        ByteString end = keys.end();
+        this.keys = new KeyRange(KeyRange.copyOf(keys.start()), end == null ? null : KeyRange.copyOf(end));
+        this.freeBytes = freeBytes;
+    }
+
+    boolean covers(ByteString key) {
+        return keys.contains(key);
+    }
+
+    /** Returns false if the response still needs the copy and the budget has no room for it. */
+    synchronized boolean add(Copy copy) {
+        if (copies == null || copies.containsKey(copy.revision())) {
+            return true;
+        }
+        long more = (long) copy.keyValue().size() + OVERHEAD_BYTES;
+        if (freeBytes.addAndGet(-more) < 0) {
+            freeBytes.addAndGet(more);
+            return false;
+        }
+        bytes += more;
+        copies.put(copy.revision(), copy);
+        return true;
+    }
+
+    synchronized @Nullable Copy get(Revision revision) {
+        return copies == null ? null : copies.get(revision);
+    }
+
+    /** Drops the copies, and returns their memory to the budget. Idempotent. */
+    @Override
+    public synchronized void close() {
+        copies = null;
+        freeBytes.addAndGet(bytes);
+        bytes = 0;
+    }
+}
