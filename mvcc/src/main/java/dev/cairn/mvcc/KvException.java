@@ -13,7 +13,7 @@ public final class KvException extends Exception {
         FUTURE_REVISION,
         KEY_NOT_FOUND,
         LEASE_NOT_FOUND,
-        /** See {@code ResponseMemory}. */
+        /** See {@link ResponseMemory}. */
         RESPONSE_TOO_LARGE,
         /** See {@code PrefixQuotas}. The message names the prefix and the limit. */
         QUOTA_EXCEEDED,

@@ -1,5 +1,7 @@
 package dev.cairn.schedules;
 
+import static dev.cairn.schedules.Writes.ALL;
+import static dev.cairn.schedules.Writes.KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -10,7 +12,6 @@ import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.mvcc.testing.WholeRange;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.testing.Records;
 import java.util.List;
 
@@ -19,13 +20,7 @@ import java.util.List;
  * memory for copies has room for none, some or all of the versions.
  */
 final class ResponseScenario {
-    private static final String KEYS = "abc";
     private static final long COPY_BYTES = 200;
-
-    private static final RangeRequest ALL = RangeRequest.newBuilder()
-            .setKey(Writes.bytes("a"))
-            .setRangeEnd(Writes.bytes("z"))
-            .build();
 
     private final Schedule schedule;
 

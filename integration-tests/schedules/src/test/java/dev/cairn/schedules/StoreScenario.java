@@ -1,5 +1,7 @@
 package dev.cairn.schedules;
 
+import static dev.cairn.schedules.Writes.ALL;
+import static dev.cairn.schedules.Writes.KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.mvcc.KvException;
@@ -9,7 +11,6 @@ import dev.cairn.mvcc.snapshot.StoreCopies;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.nio.file.Path;
@@ -24,15 +25,8 @@ import java.util.function.Function;
  * hashes, takes a snapshot, defragments or closes. Each entry writes all keys, so a read shows which revisions it saw.
  */
 final class StoreScenario {
-    private static final String KEYS = "abc";
-
     /** An entry is larger than this, so it is flushed in parts. */
     private static final long TINY_OVERLAY_BYTES = 512;
-
-    private static final RangeRequest ALL = RangeRequest.newBuilder()
-            .setKey(Writes.bytes("a"))
-            .setRangeEnd(Writes.bytes("z"))
-            .build();
 
     private final Schedule schedule;
 

@@ -4,11 +4,19 @@ import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 
 /** Log entries for a store. Stateless. */
 final class Writes {
+    /** The keys of a scenario, one for each character. */
+    static final String KEYS = "abc";
+
+    /** Reads all of {@link #KEYS}. */
+    static final RangeRequest ALL =
+            RangeRequest.newBuilder().setKey(bytes("a")).setRangeEnd(bytes("z")).build();
+
     private Writes() {}
 
     static ByteString bytes(String text) {

@@ -3,6 +3,7 @@ package dev.cairn.mvcc.range;
 import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.KvException.Reason;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
 import dev.cairn.mvcc.format.RevisionRecord;

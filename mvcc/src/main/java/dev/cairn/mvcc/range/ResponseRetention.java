@@ -3,6 +3,7 @@ package dev.cairn.mvcc.range;
 import com.google.protobuf.MessageLite;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.mvcc.view.VersionCopies;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,14 +60,14 @@ public final class ResponseRetention {
         private final StoreState state;
         private final CompactionPins pins;
         private final ResponseMemory memory;
-        private final AtomicLong freeCopyBytes;
+        private final ResponseMemory copyMemory;
 
         public Factory(StoreState state, CompactionPins pins, ResponseMemory memory) {
             this.state = state;
             this.pins = pins;
             this.memory = memory;
-            this.freeCopyBytes =
-                    new AtomicLong(Math.min(state.limits().versionCopyBytesMax(), memory.bytesMax() / COPY_SHARE));
+            this.copyMemory =
+                    new ResponseMemory(Math.min(state.limits().versionCopyBytesMax(), memory.bytesMax() / COPY_SHARE));
         }
 
         /**
@@ -137,7 +137,7 @@ public final class ResponseRetention {
         // supersede what the range shows, so even a compaction at that revision must respect the pin.
         long pinned = Math.min(main, from.state.current());
         CompactionPins.Pin pin =
-                from.pins.pin(CompactionPins.IDLE_MAX_NANOS, pinned, new VersionCopies(keys, from.freeCopyBytes));
+                from.pins.pin(CompactionPins.IDLE_MAX_NANOS, pinned, new VersionCopies(keys, from.copyMemory));
         DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, memory.share());
         addDeferred(range);
         if (main < from.state.compacted()) {

@@ -8,7 +8,7 @@
  * the store keys and their versions.
  *
  * <p><b>Threads.</b> A request is evaluated on one thread, which may be any. Its deferred part is then used by one
- * thread at a time. {@link dev.cairn.mvcc.range.ResponseMemory} is shared by the process.
+ * thread at a time.
  */
 @NullMarked
 package dev.cairn.mvcc.range;

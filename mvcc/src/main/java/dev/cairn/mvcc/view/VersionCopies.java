@@ -3,10 +3,10 @@ package dev.cairn.mvcc.view;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.Revision;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,14 +24,13 @@ public final class VersionCopies implements AutoCloseable {
     private static final int OVERHEAD_BYTES = 160;
 
     private final KeyRange keys;
-    private final AtomicLong freeBytes;
 
     /** Null after the close. */
     @GuardedBy("this")
     private @Nullable Map<Revision, Copy> copies = new HashMap<>();
 
     @GuardedBy("this")
-    private long bytes;
+    private final ResponseMemory.Share memory;
 
     /**
      * One version of a key.
@@ -43,12 +42,12 @@ public final class VersionCopies implements AutoCloseable {
 
     /**
      * @param keys contains all keys of the response
-     * @param freeBytes what is left of the shared budget
+     * @param budget limits the copies of all responses together
      */
-    public VersionCopies(KeyRange keys, AtomicLong freeBytes) {
+    public VersionCopies(KeyRange keys, ResponseMemory budget) {
         ByteString end = keys.end();
         this.keys = new KeyRange(KeyRange.copyOf(keys.start()), end == null ? null : KeyRange.copyOf(end));
-        this.freeBytes = freeBytes;
+        this.memory = budget.share();
     }
 
     boolean covers(ByteString key) {
@@ -60,12 +59,9 @@ public final class VersionCopies implements AutoCloseable {
         if (copies == null || copies.containsKey(copy.revision())) {
             return true;
         }
-        long more = (long) copy.keyValue().size() + OVERHEAD_BYTES;
-        if (freeBytes.addAndGet(-more) < 0) {
-            freeBytes.addAndGet(more);
+        if (!memory.tryTake((long) copy.keyValue().size() + OVERHEAD_BYTES)) {
             return false;
         }
-        bytes += more;
         copies.put(copy.revision(), copy);
         return true;
     }
@@ -78,7 +74,6 @@ public final class VersionCopies implements AutoCloseable {
     @Override
     public synchronized void close() {
         copies = null;
-        freeBytes.addAndGet(bytes);
-        bytes = 0;
+        memory.close();
     }
 }

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -31,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -184,7 +184,7 @@ class DeferredRangeTest {
     @Test
     void shouldNotBreakAnOldPinThatDelaysNothing() {
         CompactionPins pins = new CompactionPins(0);
-        CompactionPins.Pin pin = pins.pin(-1, 1, new VersionCopies(KeyRange.single(NO_END), new AtomicLong()));
+        CompactionPins.Pin pin = pins.pin(-1, 1, new VersionCopies(KeyRange.single(NO_END), new ResponseMemory(0)));
         pins.firstPinned(5);
         assertThat(pin.isBroken()).isFalse();
 

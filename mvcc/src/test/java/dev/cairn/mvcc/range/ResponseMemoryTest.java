@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseMemory;
 import org.junit.jupiter.api.Test;
 
 class ResponseMemoryTest {

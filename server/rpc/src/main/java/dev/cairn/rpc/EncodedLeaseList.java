@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.range.ResponseMemory;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesResponse;

@@ -19,7 +19,7 @@ import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.TimeToLives;
 import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.range.ResponseMemory;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;

@@ -6,7 +6,7 @@ import dev.cairn.config.AuditSettings;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.range.ResponseMemory;
+import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;

@@ -1,6 +1,5 @@
-package dev.cairn.mvcc.range;
+package dev.cairn.mvcc;
 
-import dev.cairn.mvcc.KvException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -55,11 +54,19 @@ public final class ResponseMemory {
          *     before stay taken
          */
         public void take(long more) throws KvException {
-            if (taken.addAndGet(more) > bytesMax) {
-                taken.addAndGet(-more);
+            if (!tryTake(more)) {
                 throw new KvException(KvException.Reason.RESPONSE_TOO_LARGE);
             }
+        }
+
+        /** Takes more bytes as {@link #take} does, but returns false if they do not fit. */
+        public boolean tryTake(long more) {
+            if (taken.addAndGet(more) > bytesMax) {
+                taken.addAndGet(-more);
+                return false;
+            }
             bytes += more;
+            return true;
         }
 
         /** Returns all bytes of this share. Idempotent. */
