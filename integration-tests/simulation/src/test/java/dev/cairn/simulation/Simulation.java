@@ -523,7 +523,7 @@ final class Simulation {
                 administrator.enabled(),
                 administrator.refusals(),
                 administrator.lifted(),
-                members.values().stream().mapToInt(SimMember::quotaRefusals).sum(),
+                quotaRefusals(),
                 diskFaults == null ? List.of() : diskFaults.happened(),
                 members.values().stream()
                         .filter(machine -> machine.id() != machine.address())
@@ -621,8 +621,16 @@ final class Simulation {
         member.disk().cutAfter(Long.MAX_VALUE);
     }
 
+    /**
+     * The number of completed requests. A write that a prefix quota refuses has been committed and applied, but has no
+     * answer in the history. A quota may refuse every write of a run.
+     */
     private long answered() {
-        return history.stream().filter(operation -> !operation.isUnknown()).count();
+        return history.stream().filter(operation -> !operation.isUnknown()).count() + quotaRefusals();
+    }
+
+    private int quotaRefusals() {
+        return members.values().stream().mapToInt(SimMember::quotaRefusals).sum();
     }
 
     private void checkHistory() {
