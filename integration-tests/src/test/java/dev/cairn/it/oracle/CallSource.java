@@ -16,6 +16,7 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,9 +31,11 @@ import java.util.Random;
  *
  * <p>Excluded are calls without a defined result: lifetimes that could end during the run (a lease with the minimum TTL
  * is revoked by the next call), comparing the order of IDs that each server has chosen, and sorted streams, which are
- * sorted chunk by chunk.
+ * sorted chunk by chunk. So are the compactions in which etcd loses {@linkplain RecreatedKeys a key}.
  */
 final class CallSource {
+    static final ByteString OPEN_END = ByteString.copyFrom(new byte[] {0});
+
     private static final long NAME_OF_SERVERS_CHOICE = 0x7f5e_0000_0000_0000L;
     private static final int LEASES_MAX = 24;
     private static final int TXN_OPS_MAX = 128;
@@ -40,13 +43,13 @@ final class CallSource {
     private static final int LARGE_VALUE = 100_000;
     private static final int TOO_LARGE_VALUE = 1_600_000;
     private static final int UNKNOWN_ENUM_NUMBER = 9;
-    private static final ByteString OPEN_END = ByteString.copyFrom(new byte[] {0});
 
     private final Random random;
     private final boolean attachToServersChoice;
     private final List<ByteString> keys;
     private final List<Long> leases = new ArrayList<>();
     private final Deque<Call> queued = new ArrayDeque<>();
+    private final RecreatedKeys recreatedKeys = new RecreatedKeys();
     private long revision = 1;
     private long compacted = -1;
     private long named;
@@ -124,6 +127,8 @@ final class CallSource {
         }
         if (call.request() instanceof CompactionRequest compaction) {
             compacted = compaction.getRevision();
+        } else if (call.request() instanceof TxnRequest txn) {
+            recreatedKeys.observe(txn, (TxnResponse) outcome.messages().get(0));
         } else if (call.request() instanceof LeaseGrantRequest grant) {
             leases.add(grant.getID());
         } else if (call.request() instanceof LeaseRevokeRequest revoke) {
@@ -383,7 +388,7 @@ final class CallSource {
             default -> compacted + (long) (random.nextDouble() * 0.6 * (revision - compacted));
         };
         return CompactionRequest.newBuilder()
-                .setRevision(to)
+                .setRevision(recreatedKeys.safeCompaction(to))
                 .setPhysical(random.nextBoolean())
                 .build();
     }

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DifferentialTest {
     static final int CALLS = Integer.getInteger("cairn.calls", 1_000);
     private static final int LARGE_KEYS = 40;
-    private static final List<Long> FIXED_SEEDS = List.of(1L, 2L, 3L, 25L, 1685401415L, 1730216897L);
+    private static final List<Long> FIXED_SEEDS = List.of(1L, 2L, 3L, 25L, 1307252237L, 1685401415L, 1730216897L);
 
     private static final Set<String> EXERCISED = new TreeSet<>();
 
@@ -191,7 +191,7 @@ class DifferentialTest {
                     accounting.around(() -> run.run(calls));
                 }
             } catch (AssertionError e) {
-                throw new AssertionError(e.getMessage() + "\n" + servers.ours().logTail(), e.getCause());
+                throw new AssertionError(e.getMessage() + "\n" + servers.logTails(), e.getCause());
             }
             assertThat(run.eventCount()).as("compared watch messages").isPositive();
             return run.census();

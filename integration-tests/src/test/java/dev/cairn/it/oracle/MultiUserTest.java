@@ -76,7 +76,7 @@ class MultiUserTest {
             try {
                 run.run(calls);
             } catch (AssertionError e) {
-                throw new AssertionError(e.getMessage() + "\n" + servers.ours().logTail(), e.getCause());
+                throw new AssertionError(e.getMessage() + "\n" + servers.logTails(), e.getCause());
             }
             // These check the generator. With a new seed, few calls may be refused by chance.
             if (FIXED_SEEDS.contains(seed) || seed == TOKENS_SEED) {

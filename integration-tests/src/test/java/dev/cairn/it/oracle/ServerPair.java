@@ -26,6 +26,11 @@ record ServerPair(ServerProcess ours, ServerProcess real) implements AutoCloseab
         }
     }
 
+    /** The end of our server's log, and of etcd's if etcd has exited. */
+    String logTails() {
+        return real.isRunning() ? ours.logTail() : ours.logTail() + "\n" + real.logTail();
+    }
+
     @Override
     public void close() {
         ours.close();
