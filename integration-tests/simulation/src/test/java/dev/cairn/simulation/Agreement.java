@@ -5,10 +5,12 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.cairnpb.UsageRequest;
+import dev.cairn.raft.PeerProgress;
 import dev.cairn.raft.RaftRole;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The state of a cluster at rest: it has a leader and no leases, and all its members are equal. Stateless. */
@@ -56,6 +58,15 @@ final class Agreement {
                 .map(id -> Objects.requireNonNull(simulation.machineOf(id)))
                 .map(machine -> Objects.requireNonNull(machine.process()))
                 .toList();
+    }
+
+    /** The last index in the leader's log; {@link Long#MAX_VALUE} if there is no leader. */
+    static long lastIndex(Simulation simulation) {
+        return Stream.ofNullable(newestLeader(simulation))
+                .flatMap(leading -> leading.raftStatus().progress().values().stream())
+                .mapToLong(PeerProgress::match)
+                .max()
+                .orElse(Long.MAX_VALUE);
     }
 
     private static SimMember.@Nullable Process newestLeader(Simulation simulation) {

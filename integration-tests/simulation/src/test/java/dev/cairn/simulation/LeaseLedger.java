@@ -205,7 +205,7 @@ final class LeaseLedger {
         }
     }
 
-    /** @param quietSince since when there are neither faults nor requests */
+    /** @param quietSince since when there are no faults, no requests and no uncommitted entries of requests */
     void checkEnded(long quietSince) {
         long since = Math.max(quietSince, invariants.lastElectionAt());
         for (Lease lease : granted) {

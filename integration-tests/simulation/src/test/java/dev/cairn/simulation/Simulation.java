@@ -424,6 +424,7 @@ final class Simulation {
         // All leases expire, and every request is answered or times out. Rest must last, since messages may be on their
         // way.
         long since = now();
+        long backlogEnd = Agreement.lastIndex(this);
         for (int steps = 0, rested = 0; rested < 2; steps++) {
             scheduler.runUntil(now() + SECOND / 2);
             settleMembership();
@@ -436,6 +437,11 @@ final class Simulation {
             }
             if (unrest != null && steps >= 2 * REST_SECONDS_MAX) {
                 throw new AssertionError(unrest);
+            }
+            // A revocation cannot overtake the entries that a flood has left in the log. A new leader may drop them.
+            backlogEnd = Math.min(backlogEnd, Agreement.lastIndex(this));
+            if (invariants.committedIndex() < backlogEnd) {
+                since = now();
             }
             leases.checkEnded(since);
         }
