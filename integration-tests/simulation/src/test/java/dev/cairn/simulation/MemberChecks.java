@@ -170,10 +170,8 @@ final class MemberChecks {
         compareWhole(status.appliedIndex());
         world.model().compareRecords(machine, store);
         StateModel.inspect(machine, machine.storage().copyOfStore());
-        if (lessor.heapBytes() != 0
-                || lessor.revocationBytes() != 0
-                || store.responseMemory().bytesTaken() != 0) {
-            throw new AssertionError("bounds: " + machine + " counts memory for leases or responses that have ended");
+        if (lessor.heapBytes() != 0 || lessor.revocationBytes() != 0) {
+            throw new AssertionError("bounds: " + machine + " counts memory for leases that have ended");
         }
     }
 
@@ -183,6 +181,10 @@ final class MemberChecks {
         WatchHub watches = core.stateMachine().watches();
         if (watches.slowWatchers() != 0 || watches.bytesPending() != 0) {
             return "watch: " + machine + " has watchers that lag, or events that it does not send";
+        }
+        // The response to a client that pauses may delay a compaction.
+        if (store.responseMemory().bytesTaken() != 0) {
+            return "bounds: " + machine + " still counts memory for responses";
         }
         long quota = core.stateMachine().quota().limitBytes();
         long slack = Math.max(quota / 8, machine.limits().fileSlackBytes());

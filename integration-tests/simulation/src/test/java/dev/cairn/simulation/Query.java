@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class Query {
     private static final long PAUSE_NANOS_MAX = 100_000_000;
 
+    /** Long enough for a write and a compaction to remove a version that the response still needs. */
+    private static final long LONG_PAUSE_NANOS_MAX = 5_000_000_000L;
+
     private final SimMember.Process member;
     private final SimScheduler scheduler;
     private final SplittableRandom random;
@@ -74,8 +77,8 @@ final class Query {
         }
     }
 
-    private void later(Step step) {
-        scheduler.after(random.nextLong(PAUSE_NANOS_MAX), "query", () -> member.execute(() -> step(step)));
+    private void later(long pauseNanosMax, Step step) {
+        scheduler.after(random.nextLong(pauseNanosMax), "query", () -> member.execute(() -> step(step)));
     }
 
     private void range() throws KvException {
@@ -91,7 +94,10 @@ final class Query {
         if (request.getRevision() == 0) {
             request.setRevision(result.revision());
         }
-        receive(result, () -> check(result.count(), result.more()));
+        receive(
+                result,
+                Weights.oneOf(random, PAUSE_NANOS_MAX, LONG_PAUSE_NANOS_MAX),
+                () -> check(result.count(), result.more()));
     }
 
     private long bound() {
@@ -108,15 +114,15 @@ final class Query {
 
     private void readOn(RangeReader reader) throws KvException {
         if (reader.hasNext()) {
-            receive(reader.next(1 + random.nextInt(8)), () -> readOn(reader));
+            receive(reader.next(1 + random.nextInt(8)), PAUSE_NANOS_MAX, () -> readOn(reader));
         } else {
             check(reader.count(), reader.more());
         }
     }
 
-    private void receive(RangeResult result, Step then) {
+    private void receive(RangeResult result, long pauseNanosMax, Step then) {
         found.addAll(Messages.found(result.toResponse().getKvsList()).keyValues());
-        later(() -> {
+        later(pauseNanosMax, () -> {
             try (result) {
                 found.addAll(rest(result.deferred()));
             } catch (KvException e) {
