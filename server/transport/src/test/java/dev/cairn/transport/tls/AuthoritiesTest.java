@@ -225,15 +225,20 @@ class AuthoritiesTest {
         try {
             authorities.checkClient(chain);
         } catch (CertificateException e) {
-            ofClient = e.getMessage();
+            ofClient = withoutCurrentTime(e);
         }
         try {
             authorities.checkServer(chain);
         } catch (CertificateException e) {
-            ofServer = e.getMessage();
+            ofServer = withoutCurrentTime(e);
         }
         assertThat(ofServer).isEqualTo(ofClient);
         return ofClient;
+    }
+
+    /** The refusal of an expired certificate names the current second, which may differ between two checks. */
+    private static String withoutCurrentTime(CertificateException refusal) {
+        return String.valueOf(refusal.getMessage()).replaceFirst("current time \\S+", "current time");
     }
 
     private static String pem(List<Issuer> all) throws Exception {
