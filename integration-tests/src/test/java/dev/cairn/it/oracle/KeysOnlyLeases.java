@@ -6,7 +6,6 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
 import dev.cairn.proto.etcdserverpb.RequestOp;
-import dev.cairn.proto.etcdserverpb.ResponseOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.mvccpb.KeyValue;
@@ -43,22 +42,19 @@ final class KeysOnlyLeases {
                     && chunk.hasRangeResponse()) {
                 add(range, chunk.getRangeResponseBuilder(), 0);
             } else if (call.request() instanceof TxnRequest txn && builder instanceof TxnResponse.Builder response) {
-                add(txn, response, response.getHeader().getRevision());
+                add(txn, response);
             }
             messages.add(builder.build());
         }
         return new Outcome(messages, outcome.status());
     }
 
-    private void add(TxnRequest request, TxnResponse.Builder response, long txnRevision) {
-        List<RequestOp> operations = response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
-        for (int i = 0; i < operations.size(); i++) {
-            RequestOp operation = operations.get(i);
-            ResponseOp.Builder result = response.getResponsesBuilder(i);
+    private void add(TxnRequest request, TxnResponse.Builder response) {
+        long txnRevision = response.getHeader().getRevision();
+        for (ExecutedOperation executed : ExecutedOperation.of(request, response)) {
+            RequestOp operation = executed.request();
             if (operation.hasRequestRange()) {
-                add(operation.getRequestRange(), result.getResponseRangeBuilder(), txnRevision);
-            } else if (operation.hasRequestTxn()) {
-                add(operation.getRequestTxn(), result.getResponseTxnBuilder(), txnRevision);
+                add(operation.getRequestRange(), executed.result().getResponseRangeBuilder(), txnRevision);
             } else if (operation.hasRequestPut() && !operation.getRequestPut().getIgnoreLease()) {
                 // A later operation may delete the key, and then no revision shows this version.
                 leases.put(

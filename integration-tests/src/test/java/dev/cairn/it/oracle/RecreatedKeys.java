@@ -2,7 +2,6 @@ package dev.cairn.it.oracle;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.RequestOp;
-import dev.cairn.proto.etcdserverpb.ResponseOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import java.util.ArrayList;
@@ -22,7 +21,7 @@ final class RecreatedKeys {
     private final Set<Long> revisions = new HashSet<>();
 
     void observe(TxnRequest request, TxnResponse response) {
-        if (putsDeletedKey(request, response, new ArrayList<>())) {
+        if (putsDeletedKey(request, response)) {
             revisions.add(response.getHeader().getRevision());
         }
     }
@@ -32,22 +31,16 @@ final class RecreatedKeys {
         return revisions.contains(revision) ? safeCompaction(revision + 1) : revision;
     }
 
-    /** @param deletedFrom the first keys of the open ranges that the transaction has deleted so far */
-    private static boolean putsDeletedKey(TxnRequest request, TxnResponse response, List<ByteString> deletedFrom) {
-        List<RequestOp> operations = response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
-        for (int i = 0; i < operations.size(); i++) {
-            RequestOp operation = operations.get(i);
-            ResponseOp result = response.getResponses(i);
-            if (operation.hasRequestTxn()) {
-                if (putsDeletedKey(operation.getRequestTxn(), result.getResponseTxn(), deletedFrom)) {
-                    return true;
-                }
-            } else if (operation.hasRequestPut()) {
+    private static boolean putsDeletedKey(TxnRequest request, TxnResponse response) {
+        List<ByteString> deletedFrom = new ArrayList<>();
+        for (ExecutedOperation executed : ExecutedOperation.of(request, response.toBuilder())) {
+            RequestOp operation = executed.request();
+            if (operation.hasRequestPut()) {
                 ByteString key = operation.getRequestPut().getKey();
                 if (deletedFrom.stream().anyMatch(first -> KEY_ORDER.compare(first, key) <= 0)) {
                     return true;
                 }
-            } else if (result.getResponseDeleteRange().getDeleted() > 0
+            } else if (executed.result().getResponseDeleteRange().getDeleted() > 0
                     && operation.getRequestDeleteRange().getRangeEnd().equals(CallSource.OPEN_END)) {
                 deletedFrom.add(operation.getRequestDeleteRange().getKey());
             }

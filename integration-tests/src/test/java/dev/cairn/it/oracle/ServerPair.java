@@ -26,9 +26,9 @@ record ServerPair(ServerProcess ours, ServerProcess real) implements AutoCloseab
         }
     }
 
-    /** The end of our server's log, and of etcd's if etcd has exited. */
+    /** The ends of both logs, because etcd may be the server that has failed. */
     String logTails() {
-        return real.isRunning() ? ours.logTail() : ours.logTail() + "\n" + real.logTail();
+        return ours.logTail() + "\n" + real.logTail();
     }
 
     @Override
