@@ -60,8 +60,8 @@ final class Agreement {
                 .toList();
     }
 
-    /** The last index in the leader's log; {@link Long#MAX_VALUE} if there is no leader. */
-    static long lastIndex(Simulation simulation) {
+    /** The highest index that any member has acknowledged to the leader; {@link Long#MAX_VALUE} without a leader. */
+    static long highestMatch(Simulation simulation) {
         return Stream.ofNullable(newestLeader(simulation))
                 .flatMap(leading -> leading.raftStatus().progress().values().stream())
                 .mapToLong(PeerProgress::match)

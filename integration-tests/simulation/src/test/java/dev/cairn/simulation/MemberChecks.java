@@ -60,6 +60,7 @@ final class MemberChecks {
     private IdSet voters;
     private Set<Long> leasesSeen;
     private int openReads;
+    private int openResponses;
     private long digest;
     private int exchangesSeen;
     private int snapshots;
@@ -170,8 +171,10 @@ final class MemberChecks {
         compareWhole(status.appliedIndex());
         world.model().compareRecords(machine, store);
         StateModel.inspect(machine, machine.storage().copyOfStore());
-        if (lessor.heapBytes() != 0 || lessor.revocationBytes() != 0) {
-            throw new AssertionError("bounds: " + machine + " counts memory for leases that have ended");
+        if (lessor.heapBytes() != 0
+                || lessor.revocationBytes() != 0
+                || store.responseMemory().bytesTaken() != 0) {
+            throw new AssertionError("bounds: " + machine + " counts memory for leases or responses that have ended");
         }
     }
 
@@ -183,14 +186,22 @@ final class MemberChecks {
             return "watch: " + machine + " has watchers that lag, or events that it does not send";
         }
         // The response to a client that pauses may delay a compaction.
-        if (store.responseMemory().bytesTaken() != 0) {
-            return "bounds: " + machine + " still counts memory for responses";
+        if (openResponses > 0) {
+            return "read: a client of " + machine + " has not finished reading its response";
         }
         long quota = core.stateMachine().quota().limitBytes();
         long slack = Math.max(quota / 8, machine.limits().fileSlackBytes());
         long fileBytes = store.fileBytesWithoutOverhead();
         boolean tooLarge = quota > 0 && fileBytes > quota + slack && store.freeBytes() >= slack;
         return tooLarge ? "bounds: the file of " + machine + " has outgrown the quota" : null;
+    }
+
+    void responseOpened() {
+        openResponses++;
+    }
+
+    void responseClosed() {
+        openResponses--;
     }
 
     /** Grows whenever the process may cut off responses: it installs a snapshot, or its quota needs the room. */

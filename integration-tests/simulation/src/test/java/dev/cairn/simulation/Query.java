@@ -122,7 +122,9 @@ final class Query {
 
     private void receive(RangeResult result, long pauseNanosMax, Step then) {
         found.addAll(Messages.found(result.toResponse().getKvsList()).keyValues());
+        member.checks.responseOpened();
         later(pauseNanosMax, () -> {
+            member.checks.responseClosed();
             try (result) {
                 found.addAll(rest(result.deferred()));
             } catch (KvException e) {

@@ -424,7 +424,7 @@ final class Simulation {
         // All leases expire, and every request is answered or times out. Rest must last, since messages may be on their
         // way.
         long since = now();
-        long backlogEnd = Agreement.lastIndex(this);
+        long backlogEnd = Agreement.highestMatch(this);
         for (int steps = 0, rested = 0; rested < 2; steps++) {
             scheduler.runUntil(now() + SECOND / 2);
             settleMembership();
@@ -439,7 +439,7 @@ final class Simulation {
                 throw new AssertionError(unrest);
             }
             // A revocation cannot overtake the entries that a flood has left in the log. A new leader may drop them.
-            backlogEnd = Math.min(backlogEnd, Agreement.lastIndex(this));
+            backlogEnd = Math.min(backlogEnd, Agreement.highestMatch(this));
             if (invariants.committedIndex() < backlogEnd) {
                 since = now();
             }
