@@ -80,7 +80,8 @@ final class FormParameters {
     }
 
     private static ByteString decode(String text) throws BadEscape {
-        ByteString.Output bytes = ByteString.newOutput(text.length());
+        byte[] bytes = new byte[text.length()];
+        int length = 0;
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (c == '%') {
@@ -89,13 +90,13 @@ final class FormParameters {
                 if (high < 0 || low < 0) {
                     throw new BadEscape(text.substring(i, Math.min(text.length(), i + 3)));
                 }
-                bytes.write(high << 4 | low);
+                bytes[length++] = (byte) (high << 4 | low);
                 i += 2;
             } else {
-                bytes.write(c == '+' ? ' ' : c);
+                bytes[length++] = (byte) (c == '+' ? ' ' : c);
             }
         }
-        return bytes.toByteString();
+        return ByteString.copyFrom(bytes, 0, length);
     }
 
     boolean has(String name) {
