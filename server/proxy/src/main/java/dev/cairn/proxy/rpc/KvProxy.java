@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
-import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -13,13 +12,11 @@ import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
-import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.telemetry.metrics.ProxyMetrics;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import java.util.List;
 
 /**
  * The key-value service: serializable ranges are answered from the cache if possible. All other calls are forwarded to
@@ -91,33 +88,7 @@ final class KvProxy extends KVGrpc.KVImplBase {
 
     @Override
     public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
-        Runnable changes = () -> {
-            // The comparison may have shown that the cached value is outdated.
-            for (Compare compare : request.getCompareList()) {
-                cache.invalidate(compare.getKey(), compare.getRangeEnd());
-            }
-            invalidate(request);
-        };
-        members.txn(request, changing(changes, reply));
-    }
-
-    /**
-     * Invalidates the keys of both branches: invalidating too much costs a call to a member, invalidating too little
-     * causes a wrong response.
-     */
-    private void invalidate(TxnRequest request) {
-        for (List<RequestOp> branch : List.of(request.getSuccessList(), request.getFailureList())) {
-            for (RequestOp operation : branch) {
-                if (operation.hasRequestPut()) {
-                    cache.invalidate(operation.getRequestPut().getKey(), ByteString.EMPTY);
-                } else if (operation.hasRequestDeleteRange()) {
-                    DeleteRangeRequest deletion = operation.getRequestDeleteRange();
-                    cache.invalidate(deletion.getKey(), deletion.getRangeEnd());
-                } else if (operation.hasRequestTxn()) {
-                    invalidate(operation.getRequestTxn());
-                }
-            }
-        }
+        members.txn(request, changing(() -> cache.invalidate(request), reply));
     }
 
     /**

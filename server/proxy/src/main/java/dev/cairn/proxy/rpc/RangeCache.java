@@ -2,8 +2,11 @@ package dev.cairn.proxy.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -31,6 +34,9 @@ final class RangeCache {
     static final int ENTRIES_MAX = 2048;
     static final long BYTES_MAX = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
     static final int RESPONSE_BYTES_MAX = 1 << 20;
+
+    /** Each operation is compared with all cached ranges, so a larger transaction invalidates all keys instead. */
+    static final int TXN_OPERATIONS_MAX = 512;
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
@@ -182,6 +188,39 @@ final class RangeCache {
         }
     }
 
+    /**
+     * Invalidates the keys of both branches: invalidating too much costs a call to a member, invalidating too little
+     * causes a wrong response. A comparison may have shown that the cached value of its key is outdated.
+     */
+    void invalidate(TxnRequest txn) {
+        if (invalidateWrites(txn, TXN_OPERATIONS_MAX - txn.getCompareCount()) < 0) {
+            invalidate(ByteString.EMPTY, NO_END);
+        } else {
+            txn.getCompareList().forEach(compare -> invalidate(compare.getKey(), compare.getRangeEnd()));
+        }
+    }
+
+    /** Returns how many more operations may be visited; a negative number if some were not visited. */
+    private int invalidateWrites(TxnRequest txn, int operationsMax) {
+        int left = operationsMax;
+        for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+            for (RequestOp operation : branch) {
+                if (--left < 0) {
+                    return left;
+                }
+                if (operation.hasRequestPut()) {
+                    invalidate(operation.getRequestPut().getKey(), ByteString.EMPTY);
+                } else if (operation.hasRequestDeleteRange()) {
+                    DeleteRangeRequest deletion = operation.getRequestDeleteRange();
+                    invalidate(deletion.getKey(), deletion.getRangeEnd());
+                } else if (operation.hasRequestTxn()) {
+                    left = invalidateWrites(operation.getRequestTxn(), left);
+                }
+            }
+        }
+        return left;
+    }
+
     /** Revisions older than this one are compacted. */
     void compact(long revision) {
         lock.lock();
@@ -214,7 +253,9 @@ final class RangeCache {
                 + cacheKey.request().getSerializedSize()
                 + cacheKey.token().length();
         long revision = cacheKey.request().getRevision();
-        if (size > RESPONSE_BYTES_MAX || (revision > 0 && revision < compactedRevision)) {
+        // Unknown fields can take a hundred times their length in memory.
+        boolean sizeKnown = cacheKey.request().getUnknownFields().isEmpty();
+        if (!sizeKnown || size > RESPONSE_BYTES_MAX || (revision > 0 && revision < compactedRevision)) {
             return;
         }
         remove(cacheKey);

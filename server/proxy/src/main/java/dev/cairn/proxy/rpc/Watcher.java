@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.protobuf.UnknownFieldSet;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest.FilterType;
@@ -39,7 +40,10 @@ final class Watcher {
             long next,
             ResponseHeader header) {
         this.stream = stream;
-        this.request = request;
+        this.request = request.toBuilder()
+                .clearFilters()
+                .setUnknownFields(UnknownFieldSet.getDefaultInstance())
+                .build();
         this.caller = caller;
         this.id = id;
         this.next = next;
@@ -60,7 +64,7 @@ final class Watcher {
         return id;
     }
 
-    /** The client's request, unchanged. */
+    /** The client's request without its filters and unknown fields, of which it may have millions. */
     WatchCreateRequest request() {
         return request;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,6 +52,34 @@ class RangeCacheTest {
         cache.await(linearizable, "").take(response(1));
 
         assertThat(knows(range("a", "", 0))).isTrue();
+    }
+
+    @Test
+    void shouldInvalidateAllKeysOnlyForAVeryLargeTransaction() {
+        List<RangeRequest> others = List.of(range("a", "", 0), range("b", "c", 0), range("y", "\0", 0));
+        others.forEach(this::fill);
+        fill(range("x", "", 0));
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        TxnRequest.Builder nested = txn.addFailureBuilder().getRequestTxnBuilder();
+        for (int i = 1; i < RangeCache.TXN_OPERATIONS_MAX; i++) {
+            nested.addSuccessBuilder().getRequestPutBuilder().setKey(bytes("x"));
+        }
+
+        cache.invalidate(txn.build());
+        assertThat(knows(range("x", "", 0))).isFalse();
+        assertThat(others).allMatch(this::knows);
+
+        txn.addCompareBuilder().setKey(bytes("x"));
+        cache.invalidate(txn.build());
+        assertThat(others).noneMatch(this::knows);
+    }
+
+    @Test
+    void shouldNotKeepARequestWithUnknownFields() throws Exception {
+        byte[] field100 = {(byte) 0xa0, 6, 1};
+        fill(range("a", "", 0).toBuilder().mergeFrom(field100).build());
+
+        assertThat(cache.size()).isZero();
     }
 
     @Test
