@@ -109,7 +109,15 @@ enum PlantedRace {
                     Sources.MEMBER + "thread/FairReads.java",
                     "lane.clockNanos += tookNanos;\n            offer(lane);",
                     "if (was) { offer(lane); }")),
-
+    /** Only the pool looks whether a task is cancelled, and the event loop does not look again. */
+    CONTINUED_AFTER_CANCEL(
+            Scenario.OFFLOAD,
+            1,
+            "calls that ended",
+            new Edit(
+                    "server/http2/src/main/java/dev/cairn/http2/OffloadedTask.java",
+                    "() -> finish(outcome)",
+                    "() -> queued.continuation().accept(outcome)")),
     /** A call looks whether the port is closed before the port knows of the call. */
     CALL_AFTER_CLOSE(
             Scenario.IN_PROCESS,

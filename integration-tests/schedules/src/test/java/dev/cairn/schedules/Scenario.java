@@ -11,6 +11,7 @@ enum Scenario {
     LEASES(schedule -> new LeaseScenario(schedule).run()),
     AUDIT(schedule -> new AuditScenario(schedule).run()),
     READS(schedule -> new FairReadsScenario(schedule).run()),
+    OFFLOAD(schedule -> new OffloadScenario(schedule).run()),
     IN_PROCESS(schedule -> new InProcessScenario(schedule).run()),
     CLIENT(schedule -> new ClientScenario(schedule).run());
 

@@ -73,6 +73,13 @@ enum Misbehaviour {
                     .message("\n\0".repeat(500_000).getBytes(StandardCharsets.US_ASCII), false, 0, END_STREAM);
         }
     }),
+    /** The member decodes each request, and then waits for the end of its stream. */
+    STALLED_DENSE_REQUESTS(4, false, (wire, random) -> {
+        int count = random.nextBoolean() ? 4000 : 100_000;
+        byte[] compares = "\n\0".repeat(count).getBytes(StandardCharsets.US_ASCII);
+        wire.reading().http2();
+        repeat(3_000_000 / count, () -> wire.call("KV/Txn", END_HEADERS).message(compares, false, 0, 0));
+    }),
     STALLED_MESSAGES(4, false, (wire, random) -> {
         byte[] message = new byte[random.nextBoolean() ? 16_000 : 1_000_000];
         wire.reading().http2();

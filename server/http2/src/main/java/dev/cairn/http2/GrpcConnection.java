@@ -656,7 +656,7 @@ final class GrpcConnection extends ByteToMessageDecoder implements FrameReader.F
             refuse(
                     id,
                     endsStream,
-                    MessageReader.NO_ROOM,
+                    RequestMemory.NO_ROOM,
                     HttpRequestHead.isGrpc(decoded) ? 0 : HttpRequestStream.NO_ROOM);
             return;
         }

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Drainable;
 import io.grpc.InternalStatus;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
@@ -19,8 +20,11 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +61,7 @@ final class GrpcStream extends ConnectionStream {
     private final RequestMemory.Holding buffered;
     private final boolean compressed;
     private boolean deferred;
+    private @Nullable OffloadedTask<Object> decoding;
     private int requested;
     private int consumedBytes;
     private int messagesIn;
@@ -184,7 +189,7 @@ final class GrpcStream extends ConnectionStream {
             }
             waiting.writeBytes(data);
             if (!buffered.tryResize(waiting.capacity())) {
-                respond(null, null, MessageReader.NO_ROOM, new Metadata());
+                respond(null, null, RequestMemory.NO_ROOM, new Metadata());
                 return;
             }
             deliverBuffered();
@@ -241,18 +246,16 @@ final class GrpcStream extends ConnectionStream {
                 requested--;
                 int sequence = messagesIn++;
                 long bytes = StreamCall.length(message);
-                if (method.getMethodDescriptor().getType().clientSendsOneMessage()
-                        && bytes > STREAM_BYTES
-                        && !held.tryResize(held.bytes() + bytes)) {
-                    throw MessageReader.NO_ROOM.asRuntimeException();
+                if (method.getMethodDescriptor().getType().clientSendsOneMessage() && bytes > STREAM_BYTES) {
+                    reserve(bytes);
                 }
                 tracer.inboundMessage(sequence);
                 tracer.inboundWireSize(MessageReader.PREFIX_BYTES + bytes);
                 tracer.inboundUncompressedSize(bytes);
                 tracer.inboundMessageRead(sequence, MessageReader.PREFIX_BYTES + bytes, bytes);
-                inContext(() -> listener.onMessage(method.getMethodDescriptor().parseRequest(message)));
+                inContext(() -> decode(message));
                 returnToWindow(before - after);
-                if (compressed && data.isReadable() && connection.isTurnOver()) {
+                if (compressed && !deferred && data.isReadable() && connection.isTurnOver()) {
                     defer();
                 }
             }
@@ -263,20 +266,79 @@ final class GrpcStream extends ConnectionStream {
         }
     }
 
+    /** The only request of a call counts until its response, and one of a stream until the service has received it. */
+    private void decode(InputStream message) {
+        MethodDescriptor<Object, ?> descriptor = method.getMethodDescriptor();
+        boolean single = descriptor.getType().clientSendsOneMessage();
+        int bytes = StreamCall.length(message);
+        boolean mayBeDense = bytes > DenseRequests.INLINE_FIELDS_MAX * DenseRequests.FIELD_BYTES_MIN;
+        // The service keeps even a short request for as long as the client delays the end of its stream.
+        boolean waits = single && !clientEnded;
+        if ((mayBeDense || waits) && descriptor.getRequestMarshaller() instanceof DenseRequests dense) {
+            long objects = dense.countObjects(message);
+            long decodedBytes = objects * DenseRequests.COUNTED_OBJECT_BYTES;
+            if (single && decodedBytes > STREAM_BYTES) {
+                reserve(decodedBytes);
+            }
+            if (objects > DenseRequests.INLINE_FIELDS_MAX) {
+                decodeInPool(dense.decoder(connection), message, single ? 0 : bytes + decodedBytes);
+                return;
+            }
+        }
+        listener.onMessage(descriptor.parseRequest(message));
+    }
+
+    private void reserve(long bytes) {
+        if (!held.tryResize(held.bytes() + bytes)) {
+            throw RequestMemory.NO_ROOM.asRuntimeException();
+        }
+    }
+
+    /**
+     * Later messages and the end of the input wait for this message.
+     *
+     * @param temporaryBytes are counted until the message is decoded
+     */
+    private void decodeInPool(Executor pool, InputStream message, long temporaryBytes) {
+        reserve(temporaryBytes);
+        InputStream copy = MessageReader.copyOf(message);
+        Supplier<Object> parse = () -> method.getMethodDescriptor().parseRequest(copy);
+        try {
+            decoding = OffloadedTask.start(pool, parse, connection::submit, decoded -> {
+                held.resize(held.bytes() - temporaryBytes);
+                if (outcome == null) {
+                    inContext(() -> listener.onMessage(decoded.get()));
+                }
+                resume();
+            });
+        } catch (RejectedExecutionException e) {
+            throw RequestMemory.NO_ROOM.withCause(e).asRuntimeException();
+        }
+        deferred = true;
+    }
+
     /**
      * A window of compressed messages can inflate to a gigabyte, so the other connections get their turn in between.
      */
     private void defer() {
         deferred = true;
-        connection.runLater(() -> {
-            deferred = false;
-            request(0);
-        });
+        connection.runLater(this::resume);
+    }
+
+    private void resume() {
+        deferred = false;
+        request(0);
     }
 
     @Override
     void deliverEnd() {
-        if (!clientEnded || endDelivered || closed || outcome != null || delivering || inboundBuffer != null) {
+        if (!clientEnded
+                || endDelivered
+                || closed
+                || outcome != null
+                || delivering
+                || deferred
+                || inboundBuffer != null) {
             return;
         }
         endDelivered = true;
@@ -624,6 +686,9 @@ final class GrpcStream extends ConnectionStream {
         release(0);
         held.release();
         messages.discard();
+        if (decoding != null) {
+            decoding.cancel();
+        }
         releaseInboundBuffer();
         // A call that the service has closed is not marked as cancelled.
         if (outcome == null) {

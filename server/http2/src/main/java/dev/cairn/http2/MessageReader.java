@@ -26,9 +26,6 @@ final class MessageReader {
     private static final int FIRST_BUFFER_BYTES = 4096;
     private static final byte[] NO_BYTES = {};
 
-    static final Status NO_ROOM =
-            Status.RESOURCE_EXHAUSTED.withDescription("too many requests are in progress at once; try again");
-
     private final int bytesMax;
     private final RequestMemory.Holding held;
     private final @Nullable Decompressor decompressor;
@@ -87,6 +84,11 @@ final class MessageReader {
         return decoded(message);
     }
 
+    /** Copies a result of {@link #read}, so that it outlives the data. */
+    static InputStream copyOf(InputStream message) {
+        return new Message(Unpooled.copiedBuffer(((Message) message).bytes));
+    }
+
     /** Forgets the message that is being received, and releases its bytes. */
     void discard() {
         held.release();
@@ -98,7 +100,7 @@ final class MessageReader {
     private void grow(int bytes) {
         if (!held.tryResize(bytes)) {
             discard();
-            throw NO_ROOM.asRuntimeException();
+            throw RequestMemory.NO_ROOM.asRuntimeException();
         }
         body = Arrays.copyOf(body, bytes);
     }
@@ -151,8 +153,11 @@ final class MessageReader {
 
     /** A message with a known length, which its parser can use. */
     private static final class Message extends ByteBufInputStream implements KnownLength {
+        private final ByteBuf bytes;
+
         Message(ByteBuf bytes) {
             super(bytes);
+            this.bytes = bytes;
         }
     }
 }

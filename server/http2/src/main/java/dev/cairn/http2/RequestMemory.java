@@ -1,6 +1,7 @@
 package dev.cairn.http2;
 
 import io.grpc.Attributes;
+import io.grpc.Status;
 import java.net.SocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +26,10 @@ import org.slf4j.LoggerFactory;
 public final class RequestMemory {
     /** Call attribute: the share of the connection on which the call arrived. */
     public static final Attributes.Key<Share> OF_CONNECTION = Attributes.Key.create("dev.cairn.request-memory");
+
+    /** The status of a call that is refused for lack of room. */
+    public static final Status NO_ROOM =
+            Status.RESOURCE_EXHAUSTED.withDescription("too many requests are in progress at once; try again");
 
     /** The heap that an idle connection takes. */
     static final int CONNECTION_BYTES = 4 << 10;

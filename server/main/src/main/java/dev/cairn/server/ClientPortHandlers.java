@@ -49,9 +49,7 @@ record ClientPortHandlers(ServerResources resources, MemberCore core, MemberHeal
             addGateway(pages, services, calls);
         }
         if (config.console() != ConsoleMode.OFF) {
-            pages.under(
-                    ConsoleHandler.PREFIX,
-                    new ConsoleHandler(config, new Gateway(services, calls, ClientPort.messageBytesMax(config), true)));
+            pages.under(ConsoleHandler.PREFIX, new ConsoleHandler(config, gateway(services, calls, true)));
         }
         // Only the metrics URLs respond while a member that has just started waits for a quorum.
         Router metricsPages = pages(Router.plain());
@@ -68,13 +66,19 @@ record ClientPortHandlers(ServerResources resources, MemberCore core, MemberHeal
         ServerConfig config = resources.config;
         Access access = core.accessControl().access();
         router.alias(Gateway.OLD_PREFIX, Gateway.PREFIX);
-        router.under(Gateway.PREFIX, new Gateway(services, calls, ClientPort.messageBytesMax(config)));
+        router.under(Gateway.PREFIX, gateway(services, calls, false));
         if (config.clientCertAuth()) {
             router.refuse(request ->
                     request.path().startsWith(Gateway.PREFIX) && access.isOn() && namesUser(request.connection())
                             ? HttpResponse.plain(400, COMMON_NAME_REFUSED)
                             : null);
         }
+    }
+
+    private Gateway gateway(List<ServerServiceDefinition> services, GrpcMetrics calls, boolean console) {
+        int messageBytesMax = ClientPort.messageBytesMax(resources.config);
+        return new Gateway(
+                services, calls, messageBytesMax, resources.host.loops().decoders(), console);
     }
 
     /** Whether the client's certificate has a common name, which would identify a user over gRPC. */

@@ -37,6 +37,7 @@ record StoreServices(
                 access,
                 stateMachine.headers(),
                 resources.pools.readers,
+                resources.host.loops().decoders(),
                 resources.config.maxTxnOps(),
                 resources.config.maxRequestBytes());
         var watch = new WatchService(

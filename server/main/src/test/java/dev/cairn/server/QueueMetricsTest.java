@@ -32,6 +32,7 @@ class QueueMetricsTest {
             "etcd-scrape",
             "etcd-password",
             "etcd-check",
+            "etcd-decode",
             "etcd-tls",
             "etcd-names");
 

@@ -1,15 +1,20 @@
 package dev.cairn.rpc;
 
+import dev.cairn.http2.OffloadedTask;
 import dev.cairn.member.api.Completion;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.threads.FairExecutor;
 import dev.cairn.threads.OutOfMemory;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Sends results to unary calls. Thread-safe, provided that each call gets one result. */
 final class Calls {
@@ -64,6 +69,25 @@ final class Calls {
     static void runOn(Executor executor, StreamObserver<?> call, Runnable work) {
         try {
             executor.execute(() -> run(call, work));
+        } catch (RejectedExecutionException e) {
+            refuse(call, EtcdError.TOO_MANY_REQUESTS);
+        }
+    }
+
+    /**
+     * Computes a value in the pool, in the turn of the caller's connection. The call then continues on its event loop
+     * and in its context, unless it has ended. Refuses the call when the pool's queue is full.
+     */
+    static <V> void offload(FairExecutor pool, StreamObserver<?> call, Supplier<V> work, Consumer<V> continuation) {
+        Caller caller = Caller.current();
+        Context context = Context.current();
+        try {
+            OffloadedTask<V> task = OffloadedTask.start(
+                    pool.of(caller.connection()),
+                    work,
+                    caller.eventLoop(),
+                    outcome -> run(call, context.wrap(() -> continuation.accept(outcome.get()))));
+            context.addListener(ended -> task.cancel(), Runnable::run);
         } catch (RejectedExecutionException e) {
             refuse(call, EtcdError.TOO_MANY_REQUESTS);
         }

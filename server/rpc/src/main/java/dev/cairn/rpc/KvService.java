@@ -29,6 +29,7 @@ import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
+import dev.cairn.threads.FairExecutor;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
@@ -36,6 +37,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -61,10 +63,14 @@ public final class KvService {
     private final Access access;
     private final ResponseHeaders headers;
     private final FairReads readers;
+    private final FairExecutor checkers;
     private final int txnOperationsMax;
     private final long requestBytesMax;
 
-    /** @param readers runs long reads */
+    /**
+     * @param readers runs long reads
+     * @param checkers checks transactions with very many operations
+     */
     public KvService(
             MvccStore store,
             Proposer proposer,
@@ -73,6 +79,7 @@ public final class KvService {
             Access access,
             ResponseHeaders headers,
             FairReads readers,
+            FairExecutor checkers,
             int txnOperationsMax,
             long requestBytesMax) {
         this.store = store;
@@ -82,6 +89,7 @@ public final class KvService {
         this.access = access;
         this.headers = headers;
         this.readers = readers;
+        this.checkers = checkers;
         this.txnOperationsMax = txnOperationsMax;
         this.requestBytesMax = requestBytesMax;
     }
@@ -225,10 +233,23 @@ public final class KvService {
     }
 
     private void txn(TxnRequest request, StreamObserver<Object> call) {
+        if (RequestChecks.isCostly(request)) {
+            Calls.offload(
+                    checkers,
+                    call,
+                    () -> Optional.ofNullable(RequestChecks.txn(request, txnOperationsMax)),
+                    flaw -> checkedTxn(request, flaw.orElse(null), call));
+        } else {
+            checkedTxn(request, RequestChecks.txn(request, txnOperationsMax), call);
+        }
+    }
+
+    /** @param flaw why the request is invalid; as in etcd, a lack of space is reported first */
+    private void checkedTxn(TxnRequest request, @Nullable EtcdError flaw, StreamObserver<Object> call) {
         InternalRaftRequest.Builder proposal = InternalRaftRequest.newBuilder().setTxn(request);
         EtcdError error = admission.refusal(proposal);
         if (error == null) {
-            error = RequestChecks.txn(request, txnOperationsMax);
+            error = flaw;
         }
         if (error == null && TxnOps.isReadOnly(request)) {
             Caller caller = Caller.current();

@@ -1,6 +1,7 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.http2.DenseRequests;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.Compare;
@@ -59,6 +60,25 @@ final class RequestChecks {
             error = Writes.of(request.getFailureList()).error;
         }
         return error;
+    }
+
+    /** Whether {@link #txn} would take too long for an event loop. */
+    static boolean isCostly(TxnRequest request) {
+        return stepsLeft(request, 1, DenseRequests.INLINE_FIELDS_MAX) < 0;
+    }
+
+    /** The check visits an operation once for each transaction that contains it. Counting stops below zero. */
+    private static long stepsLeft(TxnRequest request, int depth, long steps) {
+        int successes = request.getSuccessCount();
+        int operations = successes + request.getFailureCount();
+        long left = steps - (long) depth * operations;
+        for (int i = 0; i < operations && left >= 0; i++) {
+            RequestOp operation = i < successes ? request.getSuccess(i) : request.getFailure(i - successes);
+            if (operation.hasRequestTxn()) {
+                left = stepsLeft(operation.getRequestTxn(), depth + 1, left);
+            }
+        }
+        return left;
     }
 
     /** Whether a read-only transaction may be answered from local state. */

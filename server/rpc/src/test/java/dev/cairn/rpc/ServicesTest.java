@@ -55,6 +55,7 @@ import dev.cairn.proto.etcdserverpb.MemberPromoteResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.raft.PeerProgress;
 import dev.cairn.raft.RaftRole;
 import dev.cairn.raft.RaftStatus;
@@ -63,6 +64,7 @@ import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.storage.snapshot.SnapshotStreams;
+import dev.cairn.threads.FairExecutor;
 import dev.cairn.threads.ThreadOwner;
 import io.grpc.BindableService;
 import io.grpc.Metadata;
@@ -169,16 +171,7 @@ class ServicesTest {
     @Test
     void shouldFailOnlyTheCallWhoseShortReadThrows() {
         List<Completion<Long>> waiting = new ArrayList<>();
-        KvService kv = new KvService(
-                store,
-                (request, completion) -> completion.fail(EtcdError.TIMEOUT),
-                waiting::add,
-                proposal -> null,
-                withoutAuthentication(),
-                headers,
-                new FairReads(new ThreadOwner(), clock),
-                128,
-                1 << 20);
+        KvService kv = kv(waiting::add, task -> {});
         var call = new RecordedCall<>(KVGrpc.getRangeMethod());
         var listener = CalledService.start(kv::bind, call, new Metadata());
         listener.onMessage(
@@ -189,6 +182,65 @@ class ServicesTest {
         waiting.get(0).complete(1L);
 
         assertThat(call.status).extracting(Status::getCode).isEqualTo(Status.Code.INTERNAL);
+    }
+
+    @Test
+    void shouldCheckALargeTransactionOutsideTheEventLoop() {
+        List<Runnable> pool = new ArrayList<>();
+        KvService kv = kv(reads, pool::add);
+        var valid = startTxn(kv, nestedPuts(20, Integer.MAX_VALUE));
+        var invalid = startTxn(kv, nestedPuts(20, 1000));
+        assertThat(startTxn(kv, nestedPuts(5, 1)).status)
+                .extracting(Status::getDescription)
+                .isEqualTo(EtcdError.DUPLICATE_KEY.message());
+        assertThat(valid.status).isNull();
+        assertThat(invalid.status).isNull();
+
+        pool.forEach(Runnable::run);
+
+        assertThat(valid.status).extracting(Status::getDescription).isEqualTo(EtcdError.TIMEOUT.message());
+        assertThat(invalid.status).extracting(Status::getDescription).isEqualTo(EtcdError.DUPLICATE_KEY.message());
+    }
+
+    /** Three levels of transactions with this many operations each. */
+    private static TxnRequest nestedPuts(int width, int distinctKeysMax) {
+        TxnRequest.Builder outer = TxnRequest.newBuilder();
+        int puts = 0;
+        for (int i = 0; i < width; i++) {
+            TxnRequest.Builder middle = outer.addSuccessBuilder().getRequestTxnBuilder();
+            for (int j = 0; j < width; j++) {
+                TxnRequest.Builder inner = middle.addFailureBuilder().getRequestTxnBuilder();
+                for (int k = 0; k < width; k++) {
+                    inner.addSuccessBuilder()
+                            .getRequestPutBuilder()
+                            .setKey(ByteString.copyFromUtf8("k" + (puts++ % distinctKeysMax)));
+                }
+            }
+        }
+        return outer.build();
+    }
+
+    private static RecordedCall<TxnRequest, ?> startTxn(KvService kv, TxnRequest request) {
+        var call = new RecordedCall<>(KVGrpc.getTxnMethod());
+        var listener = CalledService.start(kv::bind, call, new Metadata());
+        listener.onMessage(request);
+        listener.onHalfClose();
+        return call;
+    }
+
+    /** All proposals of the service time out. */
+    private KvService kv(ReadGate gate, Executor checker) {
+        return new KvService(
+                store,
+                (request, completion) -> completion.fail(EtcdError.TIMEOUT),
+                gate,
+                proposal -> null,
+                withoutAuthentication(),
+                headers,
+                new FairReads(new ThreadOwner(), clock),
+                new FairExecutor(checker),
+                128,
+                1 << 20);
     }
 
     @Test

@@ -5,11 +5,14 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
+import dev.cairn.http2.DenseRequests;
+import dev.cairn.threads.FairExecutor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,9 @@ public final class RequestLimits {
     /** Protobuf keeps an unknown field in this many objects. */
     private static final int UNKNOWN_FIELD_OBJECTS = 6;
 
+    /** Counting skips the values, so it needs only a small buffer. */
+    private static final int BUFFER_BYTES = 256;
+
     /** Protobuf refuses deeper messages itself. */
     private static final int DEPTH_MAX = 100;
 
@@ -45,35 +51,52 @@ public final class RequestLimits {
     }
 
     /** Returns a marshaller that counts the fields of a long request before it decodes them. */
-    public static <Q> Marshaller<Q> counting(Marshaller<Q> marshaller) {
+    public static <Q> Marshaller<Q> counting(Marshaller<Q> marshaller, FairExecutor decoders) {
         return marshaller instanceof PrototypeMarshaller<Q> typed && typed.getMessagePrototype() instanceof Message type
-                ? new Counting<>(typed, type.getDescriptorForType(), OBJECTS_MAX)
+                ? new Counting<>(typed, type.getDescriptorForType(), decoders)
                 : marshaller;
     }
 
-    record Counting<Q>(PrototypeMarshaller<Q> inner, Descriptor type, long objectsMax)
-            implements PrototypeMarshaller<Q> {
+    private record Counting<Q>(PrototypeMarshaller<Q> inner, Descriptor type, FairExecutor decoders)
+            implements PrototypeMarshaller<Q>, DenseRequests {
+        @Override
+        public long countObjects(InputStream request) {
+            return checkedCount(request, 0);
+        }
+
+        @Override
+        public Executor decoder(Object connection) {
+            return decoders.of(connection);
+        }
+
+        /** Checks the limit too, because grpc-java's transport does not call {@link #countObjects}. */
         @Override
         public Q parse(InputStream stream) {
+            checkedCount(stream, FIELD_BYTES_MIN * OBJECTS_MAX / UNKNOWN_FIELD_OBJECTS);
+            return inner.parse(stream);
+        }
+
+        /** Returns the number of objects that decoding would make, or 0 if the request is not longer than given. */
+        private long checkedCount(InputStream stream, long uncountedBytesMax) {
             try {
-                // Each field has at least two bytes.
-                if ((long) stream.available() / 2 * UNKNOWN_FIELD_OBJECTS > objectsMax && stream.markSupported()) {
-                    stream.mark(Integer.MAX_VALUE);
-                    long objects = objects(CodedInputStream.newInstance(stream), type, 0);
-                    stream.reset();
-                    if (objects > objectsMax) {
-                        throw Status.RESOURCE_EXHAUSTED
-                                .withDescription(TOO_MANY_OBJECTS)
-                                .asRuntimeException();
-                    }
+                if (stream.available() <= uncountedBytesMax || !stream.markSupported()) {
+                    return 0;
                 }
+                stream.mark(Integer.MAX_VALUE);
+                long objects = objects(CodedInputStream.newInstance(stream, BUFFER_BYTES), type, 0);
+                stream.reset();
+                if (objects > OBJECTS_MAX) {
+                    throw Status.RESOURCE_EXHAUSTED
+                            .withDescription(TOO_MANY_OBJECTS)
+                            .asRuntimeException();
+                }
+                return objects;
             } catch (IOException e) {
                 throw Status.INTERNAL
                         .withDescription("Invalid protobuf byte sequence")
                         .withCause(e)
                         .asRuntimeException();
             }
-            return inner.parse(stream);
         }
 
         private static long objects(CodedInputStream in, @Nullable Descriptor type, int depth) throws IOException {

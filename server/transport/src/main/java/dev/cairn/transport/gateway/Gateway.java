@@ -1,6 +1,7 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
+import dev.cairn.threads.FairExecutor;
 import dev.cairn.transport.calls.MethodTable;
 import dev.cairn.transport.calls.RequestLimits;
 import dev.cairn.transport.http.HttpConnection;
@@ -12,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,7 @@ public final class Gateway implements HttpHandler {
     private final MethodTable methods;
     private final ServerStreamTracer.Factory tracers;
     private final int messageBytesMax;
+    private final FairExecutor decoders;
     private final boolean console;
     private final MessageReader reader = new MessageReader();
 
@@ -46,17 +49,16 @@ public final class Gateway implements HttpHandler {
      * @param services the services of the client port, including their interceptors
      * @param tracers creates a tracer for every call
      * @param messageBytesMax maximum length of a request in its binary form
+     * @param decoders decodes dense requests
+     * @param console see {@link HttpOrigin}
      */
-    public Gateway(List<ServerServiceDefinition> services, ServerStreamTracer.Factory tracers, int messageBytesMax) {
-        this(services, tracers, messageBytesMax, false);
-    }
-
-    /** @param console see {@link HttpOrigin} */
     public Gateway(
             List<ServerServiceDefinition> services,
             ServerStreamTracer.Factory tracers,
             int messageBytesMax,
+            FairExecutor decoders,
             boolean console) {
+        this.decoders = decoders;
         this.console = console;
         this.tracers = tracers;
         this.messageBytesMax = messageBytesMax;
@@ -117,36 +119,65 @@ public final class Gateway implements HttpHandler {
             MethodDescriptor<Q, ?> called, CallHeaders headers, byte[] body, HttpConnection connection) {
         MethodDescriptor<Q, R> method = typed(called);
         StreamingBody arriving = method.getType().clientSendsOneMessage() ? null : connection.body();
-        JsonRequests<Q> requests =
-                new JsonRequests<>(reader, method, connection.memory().arriving());
+        JsonRequests<Q> requests = requestsOf(method, connection);
         if (arriving == null) {
-            requests.add(body);
-            requests.complete();
+            requests.addWholeBody(body);
         }
+        CompletableFuture<HttpResponse> response = new CompletableFuture<>();
+        Runnable start = () -> readBody(arriving, requests, start(method, headers, connection, requests, response));
         if (method.getType().clientSendsOneMessage()) {
-            try {
-                requests.takeOnly();
-            } catch (JsonFormatException e) {
-                return CompletableFuture.completedFuture(HttpResponses.error(invalid(e)));
-            }
+            requests.whenDecoded(() -> startWithOnly(requests, start, response));
+            startWithOnly(requests, start, response);
+        } else {
+            start.run();
         }
+        return response;
+    }
+
+    private <Q> JsonRequests<Q> requestsOf(MethodDescriptor<Q, ?> method, HttpConnection connection) {
+        JsonRequests<Q> requests = new JsonRequests<>(reader, method, connection, decoders);
+        // The client may leave while its request is decoded. The call replaces this task when it starts.
+        connection.whenLost(requests::close);
+        return requests;
+    }
+
+    /** Starts a call with a single request, unless that is malformed, refused, or still being decoded. */
+    private static void startWithOnly(
+            JsonRequests<?> requests, Runnable start, CompletableFuture<HttpResponse> response) {
+        try {
+            if (requests.takeOnly()) {
+                start.run();
+            }
+            return;
+        } catch (JsonFormatException e) {
+            response.complete(HttpResponses.error(invalid(e)));
+        } catch (StatusRuntimeException e) {
+            response.complete(HttpResponses.error(e.getStatus()));
+        } catch (RuntimeException e) {
+            response.completeExceptionally(e);
+        }
+        requests.close();
+    }
+
+    private <Q, R extends Message> GatewayCall<Q, ?> start(
+            MethodDescriptor<Q, R> method,
+            CallHeaders headers,
+            HttpConnection connection,
+            JsonRequests<Q> requests,
+            CompletableFuture<HttpResponse> response) {
         if (Routes.waitsWithoutLimit(method)) {
             connection.endWithInput();
         }
-        CompletableFuture<HttpResponse> response = new CompletableFuture<>();
+        GatewayCall<Q, ?> call;
         if (method.getType().serverSendsOneMessage()) {
-            GatewayCall<Q, ?> call = open(
-                    method, headers, connection, requests, new HttpResponses.One(response, connection.eventLoop()));
-            call.start(headers);
-            readBody(arriving, requests, call);
+            call = open(method, headers, connection, requests, new HttpResponses.One(response, connection.eventLoop()));
         } else {
             HttpResponses.Lines lines = new HttpResponses.Lines(response, connection.eventLoop());
-            GatewayCall<Q, ?> call = open(method, headers, connection, requests, lines);
+            call = open(method, headers, connection, requests, lines);
             lines.whenWritable(call::onWritable);
-            call.start(headers);
-            readBody(arriving, requests, call);
         }
-        return response;
+        call.start(headers);
+        return call;
     }
 
     private void readBody(@Nullable StreamingBody body, JsonRequests<?> requests, GatewayCall<?, ?> call) {
@@ -197,8 +228,7 @@ public final class Gateway implements HttpHandler {
     private <Q, R extends Message> WebSocketSession<Q> session(
             MethodDescriptor<Q, ?> called, CallHeaders headers, HttpConnection connection) {
         MethodDescriptor<Q, R> method = typed(called);
-        JsonRequests<Q> requests =
-                new JsonRequests<>(reader, method, connection.memory().arriving());
+        JsonRequests<Q> requests = requestsOf(method, connection);
         return new WebSocketSession<>(connection.eventLoop(), requests, method.getType(), valueBytesMax(), session -> {
             GatewayCall<Q, ?> call = open(method, headers, connection, requests, session);
             call.start(headers);

@@ -14,6 +14,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -64,12 +65,19 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
 
     /** Provides the requests. Called on the event loop. */
     interface Requests<Q> {
-        /** Returns the next request; null if none is available now. */
+        /**
+         * Returns the next request; null if none is available now.
+         *
+         * @throws StatusRuntimeException if there is no room for the request
+         */
         @Nullable
         Q next();
 
         /** Whether there are no more requests. */
         boolean isOver();
+
+        /** Sets the task that runs when a dense request has become available. */
+        default void whenDecoded(Runnable task) {}
 
         /** The call has ended, and reads no more. */
         default void close() {}
@@ -139,6 +147,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     /** Starts the call. Must be called once, on the event loop. */
     void start(CallHeaders headers) {
         connection.whenLost(this::cancel);
+        requests.whenDecoded(this::pump);
         Duration timeout = headers.timeout();
         if (timeout != null) {
             if (timeout.isNegative() || timeout.isZero()) {
@@ -233,6 +242,9 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
                 }
                 deliver(to, request);
             }
+        } catch (StatusRuntimeException e) {
+            finish(e.getStatus());
+            cancelService();
         } finally {
             pumping = false;
         }

@@ -1,5 +1,6 @@
 package dev.cairn.transport.gateway;
 
+import dev.cairn.http2.DenseRequests;
 import dev.cairn.transport.calls.RequestLimits;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,9 @@ final class JsonFramer {
 
     private int depth;
     private long containers;
+    private long commas;
+    private long escapes;
+    private long decodedBytes;
     private boolean inString;
     private boolean escaped;
 
@@ -59,6 +63,14 @@ final class JsonFramer {
     }
 
     /**
+     * The memory that the last result of {@link #next} takes when it is decoded, or 0 unless it is dense. Many escapes
+     * make it dense too, because they are slow to decode.
+     */
+    long decodedBytes() {
+        return decodedBytes;
+    }
+
+    /**
      * Returns the next object; null if there is no whole one.
      *
      * @param complete whether all bytes have been added
@@ -72,6 +84,7 @@ final class JsonFramer {
                 }
                 inString = escaped || c != '"';
                 escaped = !escaped && c == '\\';
+                escapes += escaped ? 1 : 0;
             } else if (depth == 0 && c != '{') {
                 if (c != ' ' && c != '\t' && c != '\r' && c != '\n') {
                     throw new JsonFormatException(
@@ -80,6 +93,8 @@ final class JsonFramer {
                 start++;
             } else if (c == '"') {
                 inString = true;
+            } else if (c == ',') {
+                commas++;
             } else if (c == '{' || c == '[') {
                 depth++;
                 if (++containers > RequestLimits.OBJECTS_MAX) {
@@ -90,7 +105,12 @@ final class JsonFramer {
                 byte[] object =
                         start == 0 && scanned == bytes.length ? bytes : Arrays.copyOfRange(bytes, start, scanned);
                 start = scanned;
+                long fields = Math.max(containers, commas);
+                boolean dense = fields + escapes > DenseRequests.INLINE_FIELDS_MAX;
+                decodedBytes = dense ? fields * DenseRequests.COUNTED_OBJECT_BYTES : 0;
                 containers = 0;
+                commas = 0;
+                escapes = 0;
                 if (start == end) {
                     replace(new byte[0]);
                 }

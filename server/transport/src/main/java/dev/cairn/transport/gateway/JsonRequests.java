@@ -1,30 +1,58 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
+import dev.cairn.http2.OffloadedTask;
 import dev.cairn.http2.RequestMemory;
+import dev.cairn.threads.FairExecutor;
+import dev.cairn.threads.OutOfMemory;
+import dev.cairn.transport.http.HttpConnection;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The requests of one call, read from JSON on demand. A malformed request ends the stream, and everything after it is
- * ignored. Confined to the event loop of the call.
+ * ignored. A dense request is decoded in a pool, and later ones wait for it. Confined to the event loop of the call.
  */
 final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     private JsonFramer framer = new JsonFramer();
     private final MessageReader reader;
     private final RequestMemory.Holding held;
+    private final RequestMemory.Holding dense;
+    private final Executor decoder;
+    private final Executor eventLoop;
     private final Message prototype;
     private @Nullable Q only;
+    private boolean wholeBody;
     private boolean complete;
     private boolean one;
     private boolean over;
     private boolean starved;
     private Runnable whenTaken = () -> {};
+    private Runnable whenDecoded = () -> {};
 
-    /** @param held counts the bytes that have not been read */
-    JsonRequests(MessageReader reader, MethodDescriptor<Q, ?> method, RequestMemory.Holding held) {
-        this.held = held;
+    /** The dense request that is next; null if there is none. */
+    private @Nullable OffloadedTask<Decoded> decoding;
+
+    /** The outcome of {@link #decoding}, once the pool has finished it. */
+    private @Nullable Supplier<Decoded> decoded;
+
+    /** A request, or the reason why its JSON is malformed. */
+    private interface Decoded {
+        Message get() throws JsonFormatException;
+    }
+
+    JsonRequests(
+            MessageReader reader, MethodDescriptor<Q, ?> method, HttpConnection connection, FairExecutor decoders) {
+        this.held = connection.memory().arriving();
+        this.dense = connection.memory().standing();
+        this.decoder = decoders.of(connection.remoteAddress());
+        this.eventLoop = connection.eventLoop();
         this.reader = reader;
         if (!(method.getRequestMarshaller() instanceof PrototypeMarshaller<Q> known)
                 || !(known.getMessagePrototype() instanceof Message message)) {
@@ -33,9 +61,21 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
         this.prototype = message;
     }
 
-    /** Sets the task that runs after each request that is read. */
+    /** Sets the task that runs after each request that is read, and when the next one turns out to be incomplete. */
     void whenTaken(Runnable task) {
         whenTaken = task;
+    }
+
+    @Override
+    public void whenDecoded(Runnable task) {
+        whenDecoded = task;
+    }
+
+    /** Adds all JSON at once. It is the body of an HTTP request, and is counted with that. */
+    void addWholeBody(byte[] json) {
+        wholeBody = true;
+        add(json);
+        complete();
     }
 
     /** Adds more JSON. Data after the last request is discarded. */
@@ -58,6 +98,11 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
         over = true;
         framer = new JsonFramer();
         held.release();
+        dense.release();
+        decoded = null;
+        if (decoding != null) {
+            decoding.cancel();
+        }
     }
 
     /** No more data will be added. */
@@ -80,14 +125,14 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
      * message.
      *
      * @return whether the request is available
+     * @throws StatusRuntimeException if there is no room for the request
      */
     boolean takeOnly() throws JsonFormatException {
-        byte[] json = framer.next(complete);
-        if (json == null && !complete) {
-            starved = true;
+        Message request = read();
+        if (request == null && (decoding != null || !complete)) {
             return false;
         }
-        only = typed(json == null ? prototype : reader.read(json, prototype));
+        only = typed(request == null ? prototype : request);
         one = true;
         framer = new JsonFramer();
         return true;
@@ -105,18 +150,77 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
             return request;
         }
         try {
-            byte[] json = framer.next(complete);
-            if (json != null) {
-                Q request = typed(reader.read(json, prototype));
+            Message request = read();
+            if (request != null) {
+                dense.release();
                 whenTaken.run();
-                return request;
+                return typed(request);
             }
-            over = complete;
-            starved = true;
+            over = complete && decoding == null;
+            if (starved && held() > 0) {
+                // Reading may be paused. It resumes in a task, because it may add data at once.
+                eventLoop.execute(whenTaken);
+            }
         } catch (JsonFormatException e) {
             close();
         }
         return null;
+    }
+
+    /** Returns null if the next request has not arrived completely, or is being decoded. */
+    private @Nullable Message read() throws JsonFormatException {
+        Supplier<Decoded> outcome = decoded;
+        if (outcome != null) {
+            decoded = null;
+            decoding = null;
+            return outcome.get().get();
+        }
+        if (decoding != null) {
+            return null;
+        }
+        byte[] json = framer.next(complete);
+        if (json == null) {
+            starved = true;
+            return null;
+        }
+        if (framer.decodedBytes() == 0) {
+            return reader.read(json, prototype);
+        }
+        decodeInPool(json, framer.decodedBytes());
+        return null;
+    }
+
+    private void decodeInPool(byte[] json, long decodedBytes) {
+        if (!wholeBody) {
+            // These bytes are no longer arriving, so their wait must not be taken for a stall of the client.
+            count();
+        }
+        if (!dense.tryResize(decodedBytes + (wholeBody ? 0 : json.length))) {
+            throw RequestMemory.NO_ROOM.asRuntimeException();
+        }
+        try {
+            decoding = OffloadedTask.start(decoder, () -> decode(json), eventLoop, outcome -> {
+                decoded = outcome;
+                whenDecoded.run();
+            });
+        } catch (RejectedExecutionException e) {
+            throw RequestMemory.NO_ROOM.withCause(e).asRuntimeException();
+        }
+    }
+
+    /** Runs in the pool. */
+    private Decoded decode(byte[] json) {
+        try {
+            Message request = reader.read(json, prototype);
+            return () -> request;
+        } catch (JsonFormatException e) {
+            return () -> {
+                throw e;
+            };
+        } catch (RuntimeException | OutOfMemoryError e) {
+            OutOfMemory.check(e);
+            throw Status.INTERNAL.withDescription(e.toString()).withCause(e).asRuntimeException();
+        }
     }
 
     @Override

@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import dev.cairn.transport.http.HttpStream;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.util.Arrays;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
@@ -71,6 +72,10 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
         queue.begin(opened);
         queue.whenReady(this::onReady);
         requests.whenTaken(this::updateReading);
+        requests.whenDecoded(() -> {
+            openWithOnly();
+            updateReading();
+        });
         if (!type.clientSendsOneMessage()) {
             call = opener.apply(this);
         }
@@ -101,6 +106,8 @@ final class WebSocketSession<Q> implements HttpStream, GatewayCall.Output {
             }
         } catch (JsonFormatException e) {
             last(MessageWriter.error(Status.INVALID_ARGUMENT.withDescription(e.getMessage())));
+        } catch (StatusRuntimeException e) {
+            last(MessageWriter.error(e.getStatus()));
         }
     }
 

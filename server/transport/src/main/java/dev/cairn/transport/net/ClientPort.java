@@ -243,7 +243,7 @@ public final class ClientPort {
                 firstBytesLimit,
                 READING_TURN,
                 config.heapBytes());
-        ServedMethods methods = new ServedMethods(content);
+        ServedMethods methods = new ServedMethods(content, loops.decoders());
         ServerStreamTracer.Factory tracers = new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {

@@ -1,5 +1,6 @@
 package dev.cairn.transport.net;
 
+import dev.cairn.threads.FairExecutor;
 import dev.cairn.threads.ThreadOwner;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
@@ -43,12 +44,17 @@ public final class EventLoops implements AutoCloseable {
     /** Maximum number of peer connections that wait for a name lookup. None of them is read meanwhile. */
     private static final int LOOKUPS_MAX = 1024;
 
+    /** Maximum number of dense requests that wait. Their memory is counted with their connections. */
+    private static final int DENSE_REQUESTS_MAX = 4096;
+
     private final ThreadOwner threads;
     private final EventLoopGroup group;
     private final EventLoopGroup peers;
     private final boolean epoll;
     private final ExecutorService handshakes;
     private final ExecutorService lookups;
+    private final ExecutorService decoding;
+    private final FairExecutor decoders;
 
     private EventLoops(ThreadOwner threads, EventLoopGroup group, EventLoopGroup peers, boolean epoll) {
         this.peers = peers;
@@ -58,6 +64,9 @@ public final class EventLoops implements AutoCloseable {
         this.handshakes = threads.newPool(
                 "etcd-tls", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), HANDSHAKE_TASKS_MAX);
         this.lookups = threads.newPool("etcd-names", LOOKUP_THREADS, LOOKUPS_MAX);
+        // One thread, because a request that is being decoded is no longer counted once its call is cancelled.
+        this.decoding = threads.newPool("etcd-decode", 1, DENSE_REQUESTS_MAX);
+        this.decoders = new FairExecutor(decoding);
     }
 
     private EventLoops(EventLoops all) {
@@ -67,6 +76,8 @@ public final class EventLoops implements AutoCloseable {
         this.epoll = all.epoll;
         this.handshakes = all.handshakes;
         this.lookups = all.lookups;
+        this.decoding = all.decoding;
+        this.decoders = all.decoders;
     }
 
     /** The same threads, for connections between members. The result must not be closed. */
@@ -76,7 +87,7 @@ public final class EventLoops implements AutoCloseable {
 
     /** The thread pools besides the event loops, by name. */
     public Map<String, ExecutorService> pools() {
-        return Map.of("etcd-tls", handshakes, "etcd-names", lookups);
+        return Map.of("etcd-tls", handshakes, "etcd-names", lookups, "etcd-decode", decoding);
     }
 
     public static EventLoops open() {
@@ -180,6 +191,11 @@ public final class EventLoops implements AutoCloseable {
         return lookups;
     }
 
+    /** Decodes and checks {@linkplain dev.cairn.http2.DenseRequests dense requests}, for each connection in turn. */
+    public FairExecutor decoders() {
+        return decoders;
+    }
+
     public boolean epoll() {
         return epoll;
     }
@@ -198,6 +214,7 @@ public final class EventLoops implements AutoCloseable {
     public void close() {
         handshakes.shutdownNow();
         lookups.shutdownNow();
+        decoding.shutdownNow();
         var ofPeers = peers.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
         ofPeers.awaitUninterruptibly(2, TimeUnit.SECONDS);

@@ -1,5 +1,6 @@
 package dev.cairn.transport.net;
 
+import dev.cairn.threads.FairExecutor;
 import dev.cairn.transport.calls.RequestLimits;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
@@ -26,11 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServedMethods extends HandlerRegistry {
     private final Supplier<ClientPort.Content> content;
+    private final FairExecutor decoders;
     private volatile @Nullable Table table;
 
     private record Table(Set<String> services, Map<String, ServerMethodDefinition<?, ?>> methods) {}
 
-    ServedMethods(Supplier<ClientPort.Content> content) {
+    ServedMethods(Supplier<ClientPort.Content> content, FairExecutor decoders) {
+        this.decoders = decoders;
         this.content = content;
     }
 
@@ -43,7 +46,7 @@ final class ServedMethods extends HandlerRegistry {
         return known;
     }
 
-    private static Table read(ClientPort.Content content) {
+    private Table read(ClientPort.Content content) {
         Set<String> services = new HashSet<>();
         Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
         for (ServerServiceDefinition service : content.services()) {
@@ -57,10 +60,12 @@ final class ServedMethods extends HandlerRegistry {
         return new Table(services, methods);
     }
 
-    private static <Q, R> ServerMethodDefinition<Q, R> counting(ServerMethodDefinition<Q, R> method) {
+    private <Q, R> ServerMethodDefinition<Q, R> counting(ServerMethodDefinition<Q, R> method) {
         MethodDescriptor<Q, R> plain = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
-                plain.toBuilder(RequestLimits.counting(plain.getRequestMarshaller()), plain.getResponseMarshaller())
+                plain.toBuilder(
+                                RequestLimits.counting(plain.getRequestMarshaller(), decoders),
+                                plain.getResponseMarshaller())
                         .build(),
                 method.getServerCallHandler());
     }

@@ -9,6 +9,7 @@ import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.testing.Seed;
+import dev.cairn.threads.FairExecutor;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.Router;
@@ -170,7 +171,9 @@ class GatewayFuzzTest {
                         throw new IllegalStateException("no call was to come so far");
                     }
                 },
-                1000);
+                1000,
+                new FairExecutor(task -> {}),
+                false);
         Router router = Router.guarded(List.of("*"), List.of("*"));
         router.under(Gateway.PREFIX, gateway);
         router.alias(Gateway.OLD_PREFIX, Gateway.PREFIX);

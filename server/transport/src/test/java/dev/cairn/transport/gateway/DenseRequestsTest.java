@@ -1,0 +1,317 @@
+package dev.cairn.transport.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
+import dev.cairn.http2.DenseRequests;
+import dev.cairn.http2.RequestMemory;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.cairn.testing.Ports;
+import dev.cairn.transport.net.ClientPort;
+import dev.cairn.transport.net.EventLoops;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.WebSocket;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadPoolExecutor;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Goal: over every protocol, a dense request delays only its own call, and its decoded size counts. Method: the test
+ * occupies the thread that decodes. Requests are made dense with unknown fields, and the service records their IDs.
+ */
+@Timeout(60)
+class DenseRequestsTest {
+    private static final int FIELDS = 4 * DenseRequests.INLINE_FIELDS_MAX;
+    private static final long DECODED_BYTES = (long) FIELDS * DenseRequests.COUNTED_OBJECT_BYTES;
+    private static final long DENSE = 1;
+    private static final long FOLLOWING = 2;
+    private static final long OTHER = 3;
+    private static final String DENSE_JSON = "{\"x\":[" + "{},".repeat(FIELDS) + "{}],\"ID\":" + DENSE + "}";
+    private static final String NO_ROOM = RequestMemory.NO_ROOM.getDescription();
+
+    /** Each sends a dense request. On a stream, an ordinary one follows. */
+    enum Client {
+        GRPC(false),
+        GRPC_STREAM(true),
+        HTTP(false),
+        HTTP_STREAM(true),
+        WEB_SOCKET(false),
+        WEB_SOCKET_STREAM(true);
+
+        final boolean stream;
+
+        Client(boolean stream) {
+            this.stream = stream;
+        }
+    }
+
+    private record Call(CompletableFuture<String> answer, Runnable leave) {}
+
+    private final String address = "127.0.0.1:" + Ports.next();
+    private final EventLoops loops = EventLoops.open();
+    private final ThreadPoolExecutor pool =
+            (ThreadPoolExecutor) Objects.requireNonNull(loops.pools().get("etcd-decode"));
+    private final CompletableFuture<Void> decoderFree = new CompletableFuture<>();
+    private final List<Object> received = new CopyOnWriteArrayList<>();
+    private final ManagedChannel channel =
+            NettyChannelBuilder.forTarget(address).usePlaintext().build();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private ClientPort port;
+
+    @BeforeEach
+    void serve() throws IOException {
+        Map<String, ServerServiceDefinition.Builder> builders = new HashMap<>();
+        for (MethodDescriptor<?, ?> method : new HashSet<>(Routes.all().values())) {
+            builders.computeIfAbsent(method.getServiceName(), ServerServiceDefinition::builder)
+                    .addMethod(method, (call, metadata) -> recording(call));
+        }
+        var services = builders.values().stream()
+                .map(ServerServiceDefinition.Builder::build)
+                .toList();
+        var untraced = new ServerStreamTracer.Factory() {
+            @Override
+            public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+                return new ServerStreamTracer() {};
+            }
+        };
+        var gateway = new Gateway(services, untraced, 1 << 20, loops.decoders(), false);
+        var content = new ClientPort.Content(services, List.of(), untraced, gateway, gateway);
+        var flags = List.of("--listen-client-urls=http://" + address, "--advertise-client-urls=http://" + address);
+        port = ClientPort.bind(((Outcome.Start) CommandLine.read(flags, Map.of())).config(), loops, () -> content);
+        port.serve();
+        pool.execute(decoderFree::join);
+    }
+
+    @AfterEach
+    void stop() {
+        decoderFree.complete(null);
+        channel.shutdownNow();
+        port.stop(Duration.ZERO);
+        loops.close();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldServeOthersMeanwhileAndKeepTheOrderOfTheCall(Client client) {
+        Call call = startQueued(client);
+        assertThat(post("/v3/lease/revoke", json(OTHER)).answer().join()).isEqualTo("{}");
+        assertThat(received).containsExactly(OTHER);
+
+        decoderFree.complete(null);
+
+        List<Long> expected = client.stream ? List.of(OTHER, DENSE, FOLLOWING) : List.of(OTHER, DENSE);
+        await().untilAsserted(() -> assertThat(received).isEqualTo(expected));
+        assertThat(call.answer().join()).isIn("OK", "{}", "{\"result\":{}}");
+        awaitRelease();
+    }
+
+    /** A client of HTTP/1 that has closed its connection looks like one that waits for its response. */
+    @ParameterizedTest
+    @EnumSource(
+            names = {"HTTP", "HTTP_STREAM"},
+            mode = EnumSource.Mode.EXCLUDE)
+    void shouldDropTheRequestOfAClientThatHasLeft(Client client) throws Exception {
+        startQueued(client).leave().run();
+        awaitRelease();
+
+        decoderFree.complete(null);
+        pool.submit(() -> {}).get();
+
+        post("/v3/lease/revoke", json(OTHER)).answer().join();
+        assertThat(received).containsExactly(OTHER);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldRefuseARequestWhoseObjectsDoNotFit(Client client) {
+        port.memory().open(null, () -> {}).standing().resize(port.memory().bytesMax() - DECODED_BYTES);
+
+        assertThat(start(client).answer().join()).contains(NO_ROOM);
+        assertThat(pool.getQueue()).isEmpty();
+        assertThat(received).isEmpty();
+    }
+
+    @Test
+    void shouldResumeReadingAStreamThatWasPausedWithinItsNextRequest() {
+        String next = "{\"x\":\"" + "a".repeat(1_000_000) + "\",\"ID\":" + FOLLOWING + "}";
+        Call call = post("/v3/lease/keepalive", DENSE_JSON + next);
+        await().until(() -> port.memory().bytesTaken() > DECODED_BYTES + DENSE_JSON.length() + (64 << 10));
+
+        decoderFree.complete(null);
+
+        assertThat(call.answer()).succeedsWithin(Duration.ofSeconds(20));
+        assertThat(received).containsExactly(DENSE, FOLLOWING);
+    }
+
+    @Test
+    void shouldReportMalformedJson() {
+        decoderFree.complete(null);
+        Call call = post("/v3/lease/revoke", DENSE_JSON.replace(":" + DENSE, ":true"));
+
+        assertThat(call.answer().join()).contains("invalid value for int64 field ID");
+        awaitRelease();
+    }
+
+    @Test
+    void shouldDecodeALongValueAtOnce() {
+        String body = "{\"x\":\"" + ",".repeat(FIELDS) + "\"}";
+
+        assertThat(post("/v3/lease/revoke", body).answer().join()).isEqualTo("{}");
+    }
+
+    private void awaitRelease() {
+        await().until(() -> port.memory().bytesTaken() < DECODED_BYTES);
+    }
+
+    private Call startQueued(Client client) {
+        Call call = start(client);
+        await().until(() -> pool.getQueue().size() == 1);
+        assertThat(port.memory().bytesTaken()).isGreaterThan(DECODED_BYTES);
+        return call;
+    }
+
+    private Call start(Client client) {
+        String path = client.stream ? "/v3/lease/keepalive" : "/v3/lease/revoke";
+        String body = client.stream ? DENSE_JSON + json(FOLLOWING) : DENSE_JSON;
+        return switch (client) {
+            case GRPC ->
+                grpc(
+                        LeaseGrpc.getLeaseRevokeMethod(),
+                        List.of(LeaseRevokeRequest.newBuilder()
+                                .setID(DENSE)
+                                .setUnknownFields(padding())
+                                .build()));
+            case GRPC_STREAM ->
+                grpc(
+                        LeaseGrpc.getLeaseKeepAliveMethod(),
+                        List.of(
+                                LeaseKeepAliveRequest.newBuilder()
+                                        .setID(DENSE)
+                                        .setUnknownFields(padding())
+                                        .build(),
+                                LeaseKeepAliveRequest.newBuilder()
+                                        .setID(FOLLOWING)
+                                        .build()));
+            case HTTP, HTTP_STREAM -> post(path, body);
+            case WEB_SOCKET, WEB_SOCKET_STREAM -> webSocket(path, body);
+        };
+    }
+
+    private static String json(long id) {
+        return "{\"ID\":" + id + "}";
+    }
+
+    private static UnknownFieldSet padding() {
+        UnknownFieldSet.Field.Builder field = UnknownFieldSet.Field.newBuilder();
+        for (int i = 0; i < FIELDS; i++) {
+            field.addVarint(0);
+        }
+        return UnknownFieldSet.newBuilder().addField(15, field.build()).build();
+    }
+
+    private <Q, R> Call grpc(MethodDescriptor<Q, R> method, List<Q> requests) {
+        CompletableFuture<String> answer = new CompletableFuture<>();
+        ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
+        var listener = new ClientCall.Listener<R>() {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                answer.complete(status.isOk() ? "OK" : status.toString());
+            }
+        };
+        call.start(listener, new Metadata());
+        call.request(2);
+        requests.forEach(call::sendMessage);
+        call.halfClose();
+        return new Call(answer, () -> call.cancel("the client leaves", null));
+    }
+
+    private Call post(String path, String body) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + path))
+                .POST(HttpRequest.BodyPublishers.ofString(body))
+                .build();
+        var response = http.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+        return new Call(response.thenApply(whole -> whole.body().strip()), () -> response.cancel(true));
+    }
+
+    private Call webSocket(String path, String body) {
+        CompletableFuture<String> answer = new CompletableFuture<>();
+        var listener = new WebSocket.Listener() {
+            private final StringBuilder text = new StringBuilder();
+
+            @Override
+            public CompletionStage<?> onText(WebSocket from, CharSequence part, boolean last) {
+                text.append(part);
+                if (last) {
+                    answer.complete(text.toString());
+                }
+                return WebSocket.Listener.super.onText(from, part, last);
+            }
+        };
+        WebSocket socket = http.newWebSocketBuilder()
+                .buildAsync(URI.create("ws://" + address + path), listener)
+                .join();
+        socket.sendText(body, true).join();
+        return new Call(answer, socket::abort);
+    }
+
+    /** Answers the first request, and ends the call when the client has sent its last. */
+    private <Q, R> ServerCall.Listener<Q> recording(ServerCall<Q, R> call) {
+        call.request(3);
+        return new ServerCall.Listener<>() {
+            private boolean answered;
+
+            @Override
+            public void onMessage(Q request) {
+                Message message = (Message) request;
+                received.add(message.getField(message.getDescriptorForType().findFieldByName("ID")));
+                if (!answered) {
+                    answered = true;
+                    var responses =
+                            (PrototypeMarshaller<R>) call.getMethodDescriptor().getResponseMarshaller();
+                    call.sendHeaders(new Metadata());
+                    call.sendMessage(responses.getMessagePrototype());
+                }
+            }
+
+            @Override
+            public void onHalfClose() {
+                call.close(Status.OK, new Metadata());
+            }
+        };
+    }
+}
