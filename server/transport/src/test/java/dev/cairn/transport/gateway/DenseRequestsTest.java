@@ -30,6 +30,8 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
 import java.time.Duration;
@@ -42,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,6 +94,7 @@ class DenseRequestsTest {
             NettyChannelBuilder.forTarget(address).usePlaintext().build();
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final AtomicInteger openCalls = new AtomicInteger();
     private ClientPort port;
 
     @BeforeEach
@@ -154,6 +158,7 @@ class DenseRequestsTest {
 
         post("/v3/lease/revoke", json(OTHER)).answer().join();
         assertThat(received).containsExactly(OTHER);
+        await().until(() -> openCalls.get() == 0);
     }
 
     @ParameterizedTest
@@ -169,7 +174,9 @@ class DenseRequestsTest {
     @Test
     void shouldResumeReadingAStreamThatWasPausedWithinItsNextRequest() {
         String next = "{\"x\":\"" + "a".repeat(1_000_000) + "\",\"ID\":" + FOLLOWING + "}";
-        Call call = post("/v3/lease/keepalive", DENSE_JSON + next);
+        // Only a body of unknown length is passed on while it arrives.
+        BodyPublisher chunked = BodyPublishers.fromPublisher(BodyPublishers.ofString(DENSE_JSON + next));
+        Call call = post("/v3/lease/keepalive", chunked);
         await().until(() -> port.memory().bytesTaken() > DECODED_BYTES + DENSE_JSON.length() + (64 << 10));
 
         decoderFree.complete(null);
@@ -261,8 +268,12 @@ class DenseRequestsTest {
     }
 
     private Call post(String path, String body) {
+        return post(path, BodyPublishers.ofString(body));
+    }
+
+    private Call post(String path, BodyPublisher body) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + path))
-                .POST(HttpRequest.BodyPublishers.ofString(body))
+                .POST(body)
                 .build();
         var response = http.sendAsync(request, HttpResponse.BodyHandlers.ofString());
         return new Call(response.thenApply(whole -> whole.body().strip()), () -> response.cancel(true));
@@ -291,6 +302,7 @@ class DenseRequestsTest {
 
     /** Answers the first request, and ends the call when the client has sent its last. */
     private <Q, R> ServerCall.Listener<Q> recording(ServerCall<Q, R> call) {
+        openCalls.incrementAndGet();
         call.request(3);
         return new ServerCall.Listener<>() {
             private boolean answered;
@@ -311,6 +323,16 @@ class DenseRequestsTest {
             @Override
             public void onHalfClose() {
                 call.close(Status.OK, new Metadata());
+            }
+
+            @Override
+            public void onComplete() {
+                openCalls.decrementAndGet();
+            }
+
+            @Override
+            public void onCancel() {
+                openCalls.decrementAndGet();
             }
         };
     }
