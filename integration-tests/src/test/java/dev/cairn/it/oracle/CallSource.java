@@ -31,7 +31,7 @@ import java.util.Random;
  *
  * <p>Excluded are calls without a defined result: lifetimes that could end during the run (a lease with the minimum TTL
  * is revoked by the next call), comparing the order of IDs that each server has chosen, and sorted streams, which are
- * sorted chunk by chunk. So are the compactions in which etcd loses {@linkplain RecreatedKeys a key}.
+ * sorted chunk by chunk. So are the calls on which etcd {@linkplain RecreatedKeys loses a key or crashes}.
  */
 final class CallSource {
     static final ByteString OPEN_END = ByteString.copyFrom(new byte[] {0});
@@ -105,7 +105,7 @@ final class CallSource {
         } else if (dice < 610) {
             return new Call(Rpc.DELETE_RANGE, delete());
         } else if (dice < 850) {
-            return new Call(Rpc.TXN, txn(1));
+            return new Call(Rpc.TXN, RecreatedKeys.safeTxn(txn(1)));
         } else if (dice < 862) {
             return new Call(Rpc.COMPACT, compaction());
         } else {

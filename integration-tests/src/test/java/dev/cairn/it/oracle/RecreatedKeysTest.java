@@ -8,6 +8,8 @@ import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
+import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -22,15 +24,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Goal: a key that one transaction has deleted and put again survives a compaction at that revision. Method: both
- * servers get the same calls and a restart. When etcd keeps the key too, {@link RecreatedKeys} is no longer needed.
+ * Goal: a transaction that deletes a key and puts it again neither loses the key nor ends the server. Method: both
+ * servers get the same calls. When etcd behaves as Cairn does, {@link RecreatedKeys} is no longer needed.
  */
 @Tag("oracle")
 @Timeout(120)
 class RecreatedKeysTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
+    private static final long LEASE = 7;
 
     @Test
     void shouldKeepTheKeyThatEtcdLoses(@TempDir Path directory) {
@@ -50,15 +55,49 @@ class RecreatedKeysTest {
         }
     }
 
-    private static void recreateAndCompact(ServerProcess server) {
-        call(server, Rpc.PUT, put("old"));
-        TxnRequest txn = TxnRequest.newBuilder()
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldKeepNothingOfADeletedKeyWhereEtcdCrashes(boolean keepsValue, @TempDir Path directory) {
+        String value = keepsValue ? "" : "new";
+        TxnRequest txn = deleteAnd(put(value).toBuilder()
+                .setIgnoreValue(keepsValue)
+                .setIgnoreLease(!keepsValue)
+                .build());
+        try (ServerPair servers = ServerPair.start(Programs.ours(), directory)) {
+            for (ServerProcess server : List.of(servers.ours(), servers.real())) {
+                call(
+                        server,
+                        Rpc.LEASE_GRANT,
+                        LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build());
+                call(server, Rpc.PUT, put("old").toBuilder().setLease(LEASE).build());
+            }
+
+            call(servers.ours(), Rpc.TXN, txn);
+            call(
+                    servers.ours(),
+                    Rpc.LEASE_REVOKE,
+                    LeaseRevokeRequest.newBuilder().setID(LEASE).build());
+            assertThat(values(servers.ours())).containsExactly(value);
+
+            assertThat(outcomeOf(servers.real(), Rpc.TXN, txn).succeeded()).isFalse();
+            assertThat(servers.real().awaitEnd(Duration.ofSeconds(30))).isNotNull();
+            assertThat(servers.real().log()).contains("index out of range");
+        }
+    }
+
+    private static TxnRequest deleteAnd(PutRequest put) {
+        return TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("a"))
                                 .setRangeEnd(CallSource.OPEN_END)))
-                .addSuccess(RequestOp.newBuilder().setRequestPut(put("new")))
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put))
                 .build();
+    }
+
+    private static void recreateAndCompact(ServerProcess server) {
+        call(server, Rpc.PUT, put("old"));
+        TxnRequest txn = deleteAnd(put("new"));
         long revision = ((TxnResponse) call(server, Rpc.TXN, txn)).getHeader().getRevision();
         call(
                 server,
@@ -85,10 +124,14 @@ class RecreatedKeysTest {
     }
 
     private static Message call(ServerProcess server, Rpc rpc, Message request) {
+        Outcome outcome = outcomeOf(server, rpc, request);
+        assertThat(outcome.status()).isEqualTo(Outcome.OK);
+        return outcome.messages().get(0);
+    }
+
+    private static Outcome outcomeOf(ServerProcess server, Rpc rpc, Message request) {
         try (Peer peer = new Peer(server.program().toString(), server.target(), UnaryOperator.identity())) {
-            Outcome outcome = peer.call(new Call(rpc, request));
-            assertThat(outcome.status()).isEqualTo(Outcome.OK);
-            return outcome.messages().get(0);
+            return peer.call(new Call(rpc, request));
         }
     }
 }
