@@ -46,7 +46,7 @@ final class OffloadScenario {
         loop.shutdown();
     }
 
-    private void cancel(int call, OffloadedTask<Integer> task) {
+    private void cancel(int call, OffloadedTask<?, ?> task) {
         task.cancel();
         if (!ended.contains(call)) {
             ended.add(call);

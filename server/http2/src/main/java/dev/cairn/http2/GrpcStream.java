@@ -24,7 +24,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +40,9 @@ import org.slf4j.LoggerFactory;
  */
 final class GrpcStream extends ConnectionStream {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcStream.class);
+
+    /** A request of this length decodes to a few KiB at most, so the fields of an ordinary get are not counted. */
+    private static final int UNCOUNTED_BYTES_MAX = 128;
 
     private static final int BIDI_WEIGHT = 7;
     private static final ServerCall.Listener<Object> NO_LISTENER = new ServerCall.Listener<>() {};
@@ -61,7 +63,7 @@ final class GrpcStream extends ConnectionStream {
     private final RequestMemory.Holding buffered;
     private final boolean compressed;
     private boolean deferred;
-    private @Nullable OffloadedTask<Object> decoding;
+    private @Nullable OffloadedTask<?, ?> decoding;
     private int requested;
     private int consumedBytes;
     private int messagesIn;
@@ -272,9 +274,9 @@ final class GrpcStream extends ConnectionStream {
         boolean single = descriptor.getType().clientSendsOneMessage();
         int bytes = StreamCall.length(message);
         boolean mayBeDense = bytes > DenseRequests.INLINE_FIELDS_MAX * DenseRequests.FIELD_BYTES_MIN;
-        // The service keeps even a short request for as long as the client delays the end of its stream.
-        boolean waits = single && !clientEnded;
-        if ((mayBeDense || waits) && descriptor.getRequestMarshaller() instanceof DenseRequests dense) {
+        // The service keeps a single request while it waits for a quorum, or for the end of the client's stream.
+        boolean counts = single && (bytes > UNCOUNTED_BYTES_MAX || !clientEnded);
+        if ((mayBeDense || counts) && descriptor.getRequestMarshaller() instanceof DenseRequests dense) {
             long objects = dense.countObjects(message);
             long decodedBytes = objects * DenseRequests.COUNTED_OBJECT_BYTES;
             if (single && decodedBytes > STREAM_BYTES) {
@@ -301,16 +303,17 @@ final class GrpcStream extends ConnectionStream {
      */
     private void decodeInPool(Executor pool, InputStream message, long temporaryBytes) {
         reserve(temporaryBytes);
-        InputStream copy = MessageReader.copyOf(message);
-        Supplier<Object> parse = () -> method.getMethodDescriptor().parseRequest(copy);
+        InputStream detached = MessageReader.detach(message);
+        MethodDescriptor<Object, ?> descriptor = method.getMethodDescriptor();
         try {
-            decoding = OffloadedTask.start(pool, parse, connection::submit, decoded -> {
-                held.resize(held.bytes() - temporaryBytes);
-                if (outcome == null) {
-                    inContext(() -> listener.onMessage(decoded.get()));
-                }
-                resume();
-            });
+            decoding =
+                    OffloadedTask.start(pool, () -> descriptor.parseRequest(detached), connection::submit, decoded -> {
+                        held.resize(held.bytes() - temporaryBytes);
+                        if (outcome == null) {
+                            inContext(() -> listener.onMessage(decoded.get()));
+                        }
+                        resume();
+                    });
         } catch (RejectedExecutionException e) {
             throw RequestMemory.NO_ROOM.withCause(e).asRuntimeException();
         }

@@ -68,7 +68,7 @@ final class MessageReader {
         }
         if (bodyBytes == 0 && data.readableBytes() >= length) {
             prefixBytes = 0;
-            return decoded(new Message(data.readSlice(length)));
+            return decoded(new Message(data.readSlice(length), true));
         }
         int step = Math.min(data.readableBytes(), length - bodyBytes);
         if (bodyBytes + step > body.length) {
@@ -79,14 +79,15 @@ final class MessageReader {
         if (bodyBytes < length) {
             return null;
         }
-        Message message = new Message(Unpooled.wrappedBuffer(body, 0, length));
+        Message message = new Message(Unpooled.wrappedBuffer(body, 0, length), false);
         discard();
         return decoded(message);
     }
 
-    /** Copies a result of {@link #read}, so that it outlives the data. */
-    static InputStream copyOf(InputStream message) {
-        return new Message(Unpooled.copiedBuffer(((Message) message).bytes));
+    /** Returns a result of {@link #read} in a form that outlives the data. */
+    static InputStream detach(InputStream result) {
+        Message message = (Message) result;
+        return message.borrowed ? new Message(Unpooled.copiedBuffer(message.bytes), false) : message;
     }
 
     /** Forgets the message that is being received, and releases its bytes. */
@@ -143,7 +144,7 @@ final class MessageReader {
                         .withDescription("grpc: received message after decompression larger than max " + bytesMax)
                         .asRuntimeException();
             }
-            return new Message(Unpooled.wrappedBuffer(bytes));
+            return new Message(Unpooled.wrappedBuffer(bytes), false);
         } catch (IOException e) {
             throw Status.INTERNAL
                     .withDescription("grpc: failed to decompress the received message: " + e.getMessage())
@@ -155,9 +156,13 @@ final class MessageReader {
     private static final class Message extends ByteBufInputStream implements KnownLength {
         private final ByteBuf bytes;
 
-        Message(ByteBuf bytes) {
+        /** Whether the bytes are a slice of the caller's buffer. */
+        private final boolean borrowed;
+
+        Message(ByteBuf bytes, boolean borrowed) {
             super(bytes);
             this.bytes = bytes;
+            this.borrowed = borrowed;
         }
     }
 }

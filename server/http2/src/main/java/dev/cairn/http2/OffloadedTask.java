@@ -3,22 +3,27 @@ package dev.cairn.http2;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Work for one call that would occupy its event loop for too long. The work runs in a pool, and the call continues on
  * the event loop. Thread-safe.
  */
-public final class OffloadedTask<T> {
-    private record Steps<T>(Supplier<T> work, Consumer<Supplier<T>> continuation) {}
+public final class OffloadedTask<T, X extends Exception> {
+    /** A supplier that may throw a checked exception. */
+    public interface CheckedSupplier<T, X extends Exception> {
+        T get() throws X;
+    }
+
+    private record Steps<T, X extends Exception>(
+            CheckedSupplier<T, X> work, Consumer<CheckedSupplier<T, X>> continuation) {}
 
     private final Executor eventLoop;
 
     /** Null once the task is cancelled or its continuation has begun. */
-    private volatile @Nullable Steps<T> steps;
+    private volatile @Nullable Steps<T, X> steps;
 
-    private OffloadedTask(Executor eventLoop, Steps<T> steps) {
+    private OffloadedTask(Executor eventLoop, Steps<T, X> steps) {
         this.eventLoop = eventLoop;
         this.steps = steps;
     }
@@ -30,9 +35,12 @@ public final class OffloadedTask<T> {
      *     of the work, or throws what the work has thrown.
      * @throws RejectedExecutionException if the pool's queue is full
      */
-    public static <T> OffloadedTask<T> start(
-            Executor pool, Supplier<T> work, Executor eventLoop, Consumer<Supplier<T>> continuation) {
-        OffloadedTask<T> task = new OffloadedTask<>(eventLoop, new Steps<>(work, continuation));
+    public static <T, X extends Exception> OffloadedTask<T, X> start(
+            Executor pool,
+            CheckedSupplier<T, X> work,
+            Executor eventLoop,
+            Consumer<CheckedSupplier<T, X>> continuation) {
+        OffloadedTask<T, X> task = new OffloadedTask<>(eventLoop, new Steps<>(work, continuation));
         pool.execute(task::run);
         return task;
     }
@@ -46,11 +54,11 @@ public final class OffloadedTask<T> {
     }
 
     private void run() {
-        Steps<T> queued = steps;
+        Steps<T, X> queued = steps;
         if (queued == null) {
             return;
         }
-        Supplier<T> outcome = outcomeOf(queued.work());
+        CheckedSupplier<T, X> outcome = outcomeOf(queued.work());
         try {
             eventLoop.execute(() -> finish(outcome));
         } catch (RejectedExecutionException e) {
@@ -58,21 +66,26 @@ public final class OffloadedTask<T> {
         }
     }
 
-    private void finish(Supplier<T> outcome) {
-        Steps<T> wanted = steps;
+    private void finish(CheckedSupplier<T, X> outcome) {
+        Steps<T, X> wanted = steps;
         steps = null;
         if (wanted != null) {
             wanted.continuation().accept(outcome);
         }
     }
 
-    private static <T> Supplier<T> outcomeOf(Supplier<T> work) {
+    @SuppressWarnings("unchecked") // The work throws no other checked exception than X.
+    private CheckedSupplier<T, X> outcomeOf(CheckedSupplier<T, X> work) {
         try {
             T result = work.get();
             return () -> result;
         } catch (RuntimeException | Error e) {
             return () -> {
                 throw e;
+            };
+        } catch (Exception e) {
+            return () -> {
+                throw (X) e;
             };
         }
     }

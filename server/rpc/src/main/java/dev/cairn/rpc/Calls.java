@@ -82,9 +82,9 @@ final class Calls {
         Caller caller = Caller.current();
         Context context = Context.current();
         try {
-            OffloadedTask<V> task = OffloadedTask.start(
+            OffloadedTask<V, RuntimeException> task = OffloadedTask.start(
                     pool.of(caller.connection()),
-                    work,
+                    work::get,
                     caller.eventLoop(),
                     outcome -> run(call, context.wrap(() -> continuation.accept(outcome.get()))));
             context.addListener(ended -> task.cancel(), Runnable::run);

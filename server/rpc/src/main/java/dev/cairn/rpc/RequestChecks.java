@@ -67,11 +67,14 @@ final class RequestChecks {
         return stepsLeft(request, 1, DenseRequests.INLINE_FIELDS_MAX) < 0;
     }
 
-    /** The check visits an operation once for each transaction that contains it. Counting stops below zero. */
+    /**
+     * The check visits a compare once, and an operation once for each transaction that contains it. Counting stops
+     * below zero.
+     */
     private static long stepsLeft(TxnRequest request, int depth, long steps) {
         int successes = request.getSuccessCount();
         int operations = successes + request.getFailureCount();
-        long left = steps - (long) depth * operations;
+        long left = steps - request.getCompareCount() - (long) depth * operations;
         for (int i = 0; i < operations && left >= 0; i++) {
             RequestOp operation = i < successes ? request.getSuccess(i) : request.getFailure(i - successes);
             if (operation.hasRequestTxn()) {

@@ -10,6 +10,7 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import java.util.Collections;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -117,6 +118,19 @@ class RequestChecksTest {
                         .addFailure(put("a"))
                         .build())))
                 .isNull();
+    }
+
+    @Test
+    void shouldCountComparesTowardsTheCostOfACheck() {
+        TxnRequest inner = TxnRequest.newBuilder()
+                .addAllCompare(Collections.nCopies(100, Compare.getDefaultInstance()))
+                .build();
+        TxnRequest outer = TxnRequest.newBuilder()
+                .addAllSuccess(Collections.nCopies(100, nested(inner)))
+                .build();
+
+        assertThat(RequestChecks.isCostly(inner)).isFalse();
+        assertThat(RequestChecks.isCostly(outer)).isTrue();
     }
 
     private static @Nullable EtcdError branch(RequestOp... operations) {

@@ -189,10 +189,13 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     }
 
     private void expire() {
+        abort(Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"));
+    }
+
+    /** Answers the client with an error before the service has closed the call. */
+    private void abort(Status status) {
         if (!ended) {
-            Status late = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
-            end(late);
-            output.close(late);
+            finish(status);
             cancelService();
         }
     }
@@ -243,8 +246,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
                 deliver(to, request);
             }
         } catch (StatusRuntimeException e) {
-            finish(e.getStatus());
-            cancelService();
+            abort(e.getStatus());
         } finally {
             pumping = false;
         }
@@ -253,8 +255,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     private void deliver(Listener<Q> to, Q request) {
         int size = ((Message) request).getSerializedSize();
         if (size > messageBytesMax) {
-            finish(tooLong(size, messageBytesMax));
-            cancelService();
+            abort(tooLong(size, messageBytesMax));
             return;
         }
         wanted--;
@@ -265,10 +266,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
 
     /** Ends the call because the client has sent a request that is too long. */
     void refuse(int length, int most) {
-        if (!ended) {
-            finish(tooLong(length, most));
-            cancelService();
-        }
+        abort(tooLong(length, most));
     }
 
     static Status tooLong(int length, int most) {
@@ -299,16 +297,13 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
                     .addKeyValue("method", typedMethod.getFullMethodName())
                     .setCause(e)
                     .log();
-            finish(Status.UNKNOWN.withDescription("Application error processing RPC"));
-            cancelService();
+            abort(Status.UNKNOWN.withDescription("Application error processing RPC"));
         }
     }
 
     private void finish(Status status) {
-        if (!ended) {
-            end(status);
-            output.close(status);
-        }
+        end(status);
+        output.close(status);
     }
 
     /** Returns false if the event loop has ended, and with it all connections. */

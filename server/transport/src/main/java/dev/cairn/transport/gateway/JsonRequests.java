@@ -2,6 +2,7 @@ package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
 import dev.cairn.http2.OffloadedTask;
+import dev.cairn.http2.OffloadedTask.CheckedSupplier;
 import dev.cairn.http2.RequestMemory;
 import dev.cairn.threads.FairExecutor;
 import dev.cairn.threads.OutOfMemory;
@@ -12,7 +13,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,15 +37,10 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     private Runnable whenDecoded = () -> {};
 
     /** The dense request that is next; null if there is none. */
-    private @Nullable OffloadedTask<Decoded> decoding;
+    private @Nullable OffloadedTask<?, ?> decoding;
 
     /** The outcome of {@link #decoding}, once the pool has finished it. */
-    private @Nullable Supplier<Decoded> decoded;
-
-    /** A request, or the reason why its JSON is malformed. */
-    private interface Decoded {
-        Message get() throws JsonFormatException;
-    }
+    private @Nullable CheckedSupplier<Message, JsonFormatException> decoded;
 
     JsonRequests(
             MessageReader reader, MethodDescriptor<Q, ?> method, HttpConnection connection, FairExecutor decoders) {
@@ -169,11 +164,11 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
 
     /** Returns null if the next request has not arrived completely, or is being decoded. */
     private @Nullable Message read() throws JsonFormatException {
-        Supplier<Decoded> outcome = decoded;
+        CheckedSupplier<Message, JsonFormatException> outcome = decoded;
         if (outcome != null) {
             decoded = null;
             decoding = null;
-            return outcome.get().get();
+            return outcome.get();
         }
         if (decoding != null) {
             return null;
@@ -198,8 +193,9 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
         if (!dense.tryResize(decodedBytes + (wholeBody ? 0 : json.length))) {
             throw RequestMemory.NO_ROOM.asRuntimeException();
         }
+        CheckedSupplier<Message, JsonFormatException> work = () -> decode(json);
         try {
-            decoding = OffloadedTask.start(decoder, () -> decode(json), eventLoop, outcome -> {
+            decoding = OffloadedTask.start(decoder, work, eventLoop, outcome -> {
                 decoded = outcome;
                 whenDecoded.run();
             });
@@ -209,14 +205,9 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     }
 
     /** Runs in the pool. */
-    private Decoded decode(byte[] json) {
+    private Message decode(byte[] json) throws JsonFormatException {
         try {
-            Message request = reader.read(json, prototype);
-            return () -> request;
-        } catch (JsonFormatException e) {
-            return () -> {
-                throw e;
-            };
+            return reader.read(json, prototype);
         } catch (RuntimeException | OutOfMemoryError e) {
             OutOfMemory.check(e);
             throw Status.INTERNAL.withDescription(e.toString()).withCause(e).asRuntimeException();

@@ -172,6 +172,22 @@ class DenseRequestsTest {
     }
 
     @Test
+    void shouldCountTheObjectsOfAShortRequestThatEndsItsStream() {
+        var request = LeaseRevokeRequest.newBuilder();
+        // On an established connection, the client ends its stream with the frame that carries the request.
+        assertThat(grpc(LeaseGrpc.getLeaseRevokeMethod(), List.of(request.build()))
+                        .answer()
+                        .join())
+                .isEqualTo("OK");
+        port.memory().open(null, () -> {}).standing().resize(port.memory().bytesMax() - DECODED_BYTES);
+
+        request.setUnknownFields(padding(DenseRequests.INLINE_FIELDS_MAX * 3 / 4));
+        Call call = grpc(LeaseGrpc.getLeaseRevokeMethod(), List.of(request.build()));
+
+        assertThat(call.answer().join()).contains(NO_ROOM);
+    }
+
+    @Test
     void shouldResumeReadingAStreamThatWasPausedWithinItsNextRequest() {
         String next = "{\"x\":\"" + "a".repeat(1_000_000) + "\",\"ID\":" + FOLLOWING + "}";
         // Only a body of unknown length is passed on while it arrives.
@@ -221,7 +237,7 @@ class DenseRequestsTest {
                         LeaseGrpc.getLeaseRevokeMethod(),
                         List.of(LeaseRevokeRequest.newBuilder()
                                 .setID(DENSE)
-                                .setUnknownFields(padding())
+                                .setUnknownFields(padding(FIELDS))
                                 .build()));
             case GRPC_STREAM ->
                 grpc(
@@ -229,7 +245,7 @@ class DenseRequestsTest {
                         List.of(
                                 LeaseKeepAliveRequest.newBuilder()
                                         .setID(DENSE)
-                                        .setUnknownFields(padding())
+                                        .setUnknownFields(padding(FIELDS))
                                         .build(),
                                 LeaseKeepAliveRequest.newBuilder()
                                         .setID(FOLLOWING)
@@ -243,9 +259,9 @@ class DenseRequestsTest {
         return "{\"ID\":" + id + "}";
     }
 
-    private static UnknownFieldSet padding() {
+    private static UnknownFieldSet padding(int fields) {
         UnknownFieldSet.Field.Builder field = UnknownFieldSet.Field.newBuilder();
-        for (int i = 0; i < FIELDS; i++) {
+        for (int i = 0; i < fields; i++) {
             field.addVarint(0);
         }
         return UnknownFieldSet.newBuilder().addField(15, field.build()).build();
