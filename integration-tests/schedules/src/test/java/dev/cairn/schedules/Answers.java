@@ -30,6 +30,27 @@ final class Answers {
                 });
     }
 
+    /** Like {@link #expect}, for a request whose client has given up. */
+    <T> Completion<T> expectAbandoned(String request) {
+        asked.add(request);
+        return new Completion<>() {
+            @Override
+            public void complete(T value) {
+                answered.add(request);
+            }
+
+            @Override
+            public void fail(EtcdError error) {
+                answered.add(request);
+            }
+
+            @Override
+            public boolean isAbandoned() {
+                return true;
+            }
+        };
+    }
+
     /** Checks that each request has exactly one answer, and that there are no other errors than these. */
     void checkAll(EtcdError... allowed) {
         assertThat(answered).as("answers").containsExactlyInAnyOrderElementsOf(asked);

@@ -117,6 +117,12 @@ final class SoleVoter {
         reads.awaitRound(expectCurrent("read " + name));
     }
 
+    /** Adds the read of a cancelled call, and releases it from this thread, as the watchdog does during a stall. */
+    void abandonRead() {
+        reads.awaitRound(answers.expectAbandoned("abandoned read"));
+        reads.failOverdue(STILL.nanos());
+    }
+
     /** The wait of a renewal at a leader that no quorum has confirmed lately. */
     void awaitConfirmation(String name) {
         reads.awaitConfirmedWithin(0, answers.expect("renewal " + name, index -> {}));

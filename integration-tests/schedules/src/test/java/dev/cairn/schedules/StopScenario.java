@@ -17,6 +17,7 @@ final class StopScenario {
         }
         schedule.start("writer", () -> member.put("a", 1));
         schedule.start("reader", () -> member.read("a"));
+        schedule.start("watchdog", member::abandonRead);
         schedule.start("renewal", () -> member.awaitConfirmation("a"));
         schedule.start("operator", () -> member.control.status(member.answers.expect("status", status -> {})));
         member.stop();

@@ -2,7 +2,7 @@ package dev.cairn.it.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.process.Command;
+import dev.cairn.it.process.LiveHeap;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,10 +43,7 @@ final class Footprint {
     /** Makes the process collect its garbage first; otherwise the figures would show when it last did. */
     void sample() throws IOException {
         Path proc = Path.of("/proc", Long.toString(pid));
-        String jcmd = proc.resolve("exe").toRealPath().resolveSibling("jcmd").toString();
-        String histogram = Command.run(List.of(jcmd, Long.toString(pid), "GC.class_histogram"), Members.LIMIT)
-                .success();
-        add(Figure.LIVE_HEAP_MIB, number(histogram, "Total +\\d+") >> 20);
+        add(Figure.LIVE_HEAP_MIB, LiveHeap.of(pid).bytes() >> 20);
         String status = Files.readString(proc.resolve("status"));
         add(Figure.ANONYMOUS_MEMORY_MIB, number(status, "RssAnon:") >> 10);
         add(Figure.THREADS, number(status, "Threads:"));

@@ -129,6 +129,8 @@ public final class CallMeter implements ServerInterceptor {
             if (timed.request != null && !timed.closed) {
                 timed.cancelled = true;
                 clients.cancelled(timed.getMethodDescriptor(), System.nanoTime() - timed.startNanos);
+                // A queue may keep the call for seconds, and the transport no longer counts the request's memory.
+                timed.request = null;
             }
             super.onCancel();
         }
@@ -165,15 +167,17 @@ public final class CallMeter implements ServerInterceptor {
         @Override
         public void close(Status status, Metadata trailers) {
             closed = true;
+            // A cancellation on the event loop may clear the field at any time.
+            Q answered = request;
             super.close(status, trailers);
             if (ClientMeter.isServerFault(status) && ClientMeter.accessesKeys(getMethodDescriptor())) {
                 client.failed();
             }
-            long nanos = request == null ? 0 : System.nanoTime() - startNanos;
+            long nanos = answered == null ? 0 : System.nanoTime() - startNanos;
             if (!cancelled) {
                 clients.ended(getMethodDescriptor(), status, nanos);
             }
-            if (request instanceof MessageLite message) {
+            if (answered instanceof MessageLite message) {
                 finished(this, message, status, nanos);
             }
             // The transport bounds the responses that wait, and a batch of reads may keep this call for longer.

@@ -12,9 +12,11 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Sends results to unary calls. Thread-safe, provided that each call gets one result. */
 final class Calls {
@@ -38,8 +40,12 @@ final class Calls {
 
         @Override
         public boolean isAbandoned() {
-            return call instanceof ServerCallStreamObserver<?> server && server.isCancelled();
+            return isCancelled(call);
         }
+    }
+
+    private static boolean isCancelled(StreamObserver<?> call) {
+        return call instanceof ServerCallStreamObserver<?> server && server.isCancelled();
     }
 
     /** A completion that answers the call with the converted value. */
@@ -64,12 +70,28 @@ final class Calls {
 
     /**
      * Runs the call's work on an executor, unless the call has ended by then. Refuses the call when the executor's
-     * queue is full.
+     * queue is full. In the call's context, a cancellation releases the work at once, because it refers to a request
+     * whose memory is no longer counted.
      */
     static void runOn(Executor executor, StreamObserver<?> call, Runnable work) {
+        AtomicReference<@Nullable Runnable> queued = new AtomicReference<>(work);
+        Context.CancellationListener release = ended -> {
+            if (isCancelled(call)) {
+                queued.set(null);
+            }
+        };
+        Context context = Context.current();
+        context.addListener(release, Runnable::run);
         try {
-            executor.execute(() -> run(call, work));
+            executor.execute(() -> {
+                context.removeListener(release);
+                Runnable wanted = queued.get();
+                if (wanted != null) {
+                    run(call, wanted);
+                }
+            });
         } catch (RejectedExecutionException e) {
+            context.removeListener(release);
             refuse(call, EtcdError.TOO_MANY_REQUESTS);
         }
     }
@@ -96,7 +118,7 @@ final class Calls {
     /** Runs the call's work on this thread, unless the call has ended. An exception ends only this call. */
     static void run(StreamObserver<?> call, Runnable work) {
         try {
-            if (!(call instanceof ServerCallStreamObserver<?> server && server.isCancelled())) {
+            if (!isCancelled(call)) {
                 work.run();
             }
         } catch (OutOfMemoryError e) {
@@ -113,7 +135,7 @@ final class Calls {
 
     static <R> void answer(StreamObserver<R> call, R response) {
         // A cancelled call accepts no response, which is not an error.
-        if (call instanceof ServerCallStreamObserver<R> server && server.isCancelled()) {
+        if (isCancelled(call)) {
             discard(response);
             return;
         }
@@ -133,7 +155,7 @@ final class Calls {
     }
 
     static void refuse(StreamObserver<?> call, StatusRuntimeException error) {
-        if (call instanceof ServerCallStreamObserver<?> server && server.isCancelled()) {
+        if (isCancelled(call)) {
             return;
         }
         call.onError(error);

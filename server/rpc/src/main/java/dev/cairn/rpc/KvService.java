@@ -30,6 +30,7 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.threads.FairExecutor;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
@@ -298,16 +299,17 @@ public final class KvService {
         }
     }
 
-    /** Runs the read when it is allowed: a serializable one immediately, others after the read gate. */
+    /** Runs the read in the call's context: a serializable one immediately, others after the read gate. */
     private void whenReadable(boolean serializable, StreamObserver<?> call, Runnable read) {
         if (serializable) {
             read.run();
             return;
         }
+        Context context = Context.current();
         reads.await(new Calls.Forwarding<Long>(call) {
             @Override
             public void complete(Long index) {
-                read.run();
+                context.run(read);
             }
         });
     }

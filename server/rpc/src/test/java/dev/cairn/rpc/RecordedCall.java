@@ -20,6 +20,8 @@ public final class RecordedCall<Q, R> extends ServerCall<Q, R> {
     /** The number of requests that the service has asked for. */
     int requested;
 
+    boolean cancelled;
+
     /** Null until the call is closed. */
     @Nullable
     Status status;
@@ -58,7 +60,7 @@ public final class RecordedCall<Q, R> extends ServerCall<Q, R> {
 
     @Override
     public boolean isCancelled() {
-        return false;
+        return cancelled;
     }
 
     @Override

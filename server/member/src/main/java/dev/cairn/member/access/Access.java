@@ -194,9 +194,12 @@ public final class Access {
         boolean waiting = waits.await(
                 tokens.indexOf(token),
                 nowNanos,
+                then::isAbandoned,
                 applied -> caller.executor().execute(() -> {
                     if (applied) {
                         identify(caller, then);
+                    } else if (then.isAbandoned()) {
+                        then.fail(EtcdError.REQUEST_CANCELED);
                     } else {
                         refuse(token, then);
                     }

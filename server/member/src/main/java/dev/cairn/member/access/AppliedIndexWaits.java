@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -19,7 +20,11 @@ import java.util.function.Consumer;
 public final class AppliedIndexWaits {
     static final int WAITING_MAX = 1000;
 
-    private record Wait(long index, long deadlineNanos, Consumer<Boolean> onEnd) {}
+    private record Wait(long index, long deadlineNanos, BooleanSupplier abandoned, Consumer<Boolean> onEnd) {
+        boolean isOver(long nowNanos) {
+            return deadlineNanos - nowNanos <= 0 || abandoned.getAsBoolean();
+        }
+    }
 
     private final MemberStatus status;
     private final long timeoutNanos;
@@ -40,15 +45,16 @@ public final class AppliedIndexWaits {
     /**
      * Waits for an entry.
      *
+     * @param abandoned whether the caller has given up; called under a lock, so it must not block
      * @param onEnd called once, with whether the entry was applied in time; must continue on another thread
      * @return false when there are too many waits; {@code onEnd} is then not called
      */
-    boolean await(long index, long nowNanos, Consumer<Boolean> onEnd) {
+    boolean await(long index, long nowNanos, BooleanSupplier abandoned, Consumer<Boolean> onEnd) {
         synchronized (lock) {
             if (waiting.size() >= WAITING_MAX) {
                 return false;
             }
-            waiting.add(new Wait(index, nowNanos + timeoutNanos, onEnd));
+            waiting.add(new Wait(index, nowNanos + timeoutNanos, abandoned, onEnd));
             least = Math.min(least, index);
         }
         // The entry may have been applied since the caller checked.
@@ -74,7 +80,7 @@ public final class AppliedIndexWaits {
     }
 
     /**
-     * Ends waits that have timed out.
+     * Ends waits that have timed out or are abandoned.
      *
      * @return the number of these waits
      */
@@ -84,7 +90,7 @@ public final class AppliedIndexWaits {
         }
         List<Wait> late = new ArrayList<>();
         synchronized (lock) {
-            waiting.removeIf(wait -> wait.deadlineNanos() - nowNanos <= 0 && late.add(wait));
+            waiting.removeIf(wait -> wait.isOver(nowNanos) && late.add(wait));
             publishLeast();
         }
         late.forEach(wait -> wait.onEnd().accept(false));

@@ -42,17 +42,20 @@ public final class Proposals implements Proposer {
         final ArrayDeque<Proposal> taken = new ArrayDeque<>();
 
         Lane(int countMax, long bytesMax, Runnable wake) {
-            queue = new Mailbox<>(countMax, bytesMax, proposal -> proposal.data.size(), wake);
+            queue = new Mailbox<>(countMax, bytesMax, proposal -> proposal.bytes, wake);
         }
     }
 
     /** One pending request. */
     static final class Proposal {
         private final long id;
-        private final ByteString data;
+        private final int bytes;
         private final Completion<MessageLite> completion;
         private final long startNanos;
         private final long deadlineNanos;
+
+        /** Empty once the Raft loop has taken the request, because the queue's bound then no longer covers it. */
+        private ByteString data;
 
         /** Confined to the Raft loop. */
         private long takenNanos;
@@ -61,6 +64,7 @@ public final class Proposals implements Proposer {
             this.startNanos = startNanos;
             this.id = id;
             this.data = data;
+            this.bytes = data.size();
             this.completion = completion;
             this.deadlineNanos = deadlineNanos;
         }
@@ -172,7 +176,8 @@ public final class Proposals implements Proposer {
             next.takenNanos = nowNanos;
             lane.taken.add(next);
             batch.add(next.data);
-            bytes += next.data.size();
+            next.data = ByteString.EMPTY;
+            bytes += next.bytes;
         }
     }
 
@@ -180,7 +185,7 @@ public final class Proposals implements Proposer {
         large.taken.removeIf(this::isSettled);
         long room = limits.largeWindowBytes();
         for (Proposal proposal : large.taken) {
-            room -= nowNanos - proposal.takenNanos < WINDOW_NANOS ? proposal.data.size() : 0;
+            room -= nowNanos - proposal.takenNanos < WINDOW_NANOS ? proposal.bytes : 0;
         }
         return room;
     }

@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,8 +37,36 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
     private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** @param readsStore whether it must also wait until the index of its round is applied */
-    private record Waiting(Completion<Long> completion, boolean readsStore, long deadlineNanos, Executor executor) {}
+    /**
+     * @param completion is taken out by the thread that calls it
+     * @param readsStore whether it must also wait until the index of its round is applied
+     */
+    private record Waiting(
+            AtomicReference<@Nullable Completion<Long>> completion,
+            boolean readsStore,
+            long deadlineNanos,
+            Executor executor) {
+        void complete(long index) {
+            Completion<Long> taken = completion.getAndSet(null);
+            if (taken != null) {
+                taken.complete(index);
+            }
+        }
+
+        void fail(EtcdError error) {
+            Completion<Long> taken = completion.getAndSet(null);
+            if (taken != null) {
+                taken.fail(error);
+            }
+        }
+
+        void failIfAbandoned() {
+            Completion<Long> pending = completion.get();
+            if (pending != null && pending.isAbandoned()) {
+                fail(EtcdError.REQUEST_CANCELED);
+            }
+        }
+    }
 
     private record Granted(long index, List<Waiting> batch) {}
 
@@ -134,7 +163,8 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
             completion.fail(EtcdError.TOO_MANY_REQUESTS);
             return;
         }
-        Waiting waiting = new Waiting(completion, readsStore, clock.nanos() + timeoutNanos, readExecutor.get());
+        Waiting waiting = new Waiting(
+                new AtomicReference<>(completion), readsStore, clock.nanos() + timeoutNanos, readExecutor.get());
         queue.add(waiting);
         wakeForRound();
         // The flag is read after the read was added, so either this thread or the one that stops fails it.
@@ -205,8 +235,7 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
             }
             List<Waiting> together = batch.subList(from, to);
             try {
-                executor.execute(
-                        () -> together.forEach(waiting -> waiting.completion().complete(due.index())));
+                executor.execute(() -> together.forEach(waiting -> waiting.complete(due.index())));
                 held.addAndGet(-together.size());
             } catch (RejectedExecutionException e) {
                 // The executor is full, or has ended together with the connections that it served.
@@ -246,8 +275,9 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
         failOverdue(nowNanos);
     }
 
-    /** Fails the reads whose deadline has passed, except those of the current round. Any thread. */
+    /** Fails abandoned reads, and those outside the current round whose deadline has passed. Any thread. */
     public void failOverdue(long nowNanos) {
+        failAbandoned();
         for (Granted waiting : granted) {
             if (waiting.batch().get(0).deadlineNanos() - nowNanos <= 0 && granted.remove(waiting)) {
                 fail(waiting.batch(), EtcdError.TIMEOUT);
@@ -261,6 +291,16 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
             }
             first = queue.peek();
         }
+    }
+
+    /**
+     * Releases the requests of cancelled calls, whose memory the transport no longer counts. The reads keep their
+     * places, so that a round without a response is still reported when all its clients have given up.
+     */
+    private void failAbandoned() {
+        queue.forEach(Waiting::failIfAbandoned);
+        inRound.forEach(Waiting::failIfAbandoned);
+        granted.forEach(round -> round.batch().forEach(Waiting::failIfAbandoned));
     }
 
     /** Fails later reads at once, and pending ones with the next tick. Any thread. */
@@ -290,7 +330,7 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
 
     private void fail(List<Waiting> batch, EtcdError error) {
         held.addAndGet(-batch.size());
-        batch.forEach(waiting -> waiting.completion().fail(error));
+        batch.forEach(waiting -> waiting.fail(error));
     }
 
     @Override

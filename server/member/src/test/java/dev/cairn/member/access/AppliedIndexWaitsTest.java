@@ -12,9 +12,14 @@ class AppliedIndexWaitsTest {
     private final FakeStatus status = new FakeStatus();
     private final AppliedIndexWaits waits = new AppliedIndexWaits(status, 1000);
     private final List<String> events = new ArrayList<>();
+    private final List<Long> abandoned = new ArrayList<>();
 
     private boolean await(long index, long nowNanos) {
-        return waits.await(index, nowNanos, applied -> events.add(index + (applied ? " applied" : " late")));
+        return waits.await(
+                index,
+                nowNanos,
+                () -> abandoned.contains(index),
+                applied -> events.add(index + (applied ? " applied" : " late")));
     }
 
     private void apply(long index) {
@@ -34,6 +39,16 @@ class AppliedIndexWaitsTest {
         apply(7);
         apply(8);
         assertThat(events).containsExactly("5 applied", "6 applied", "7 applied");
+    }
+
+    @Test
+    void shouldEndAnAbandonedWaitBeforeItsTimeout() {
+        await(5, 0);
+        await(6, 0);
+        abandoned.add(5L);
+        assertThat(waits.doWork(0)).isOne();
+        apply(6);
+        assertThat(events).containsExactly("5 late", "6 applied");
     }
 
     @Test

@@ -191,6 +191,45 @@ class ReadIndexQueueTest {
         assertThat(wakes).as("after it was given up").isEqualTo(3);
     }
 
+    @Test
+    void shouldFailAbandonedReadsOnceAtTheNextTickWhereverTheyWait() {
+        awaitAbandonedAndWanted();
+        reads.granted(ask(), 10);
+        awaitAbandonedAndWanted();
+        ByteString round = ask();
+        awaitAbandonedAndWanted();
+
+        reads.expire(now);
+        assertThat(errors).hasSize(3).containsOnly(EtcdError.REQUEST_CANCELED);
+
+        reads.granted(round, 11);
+        reads.applied(11);
+        reads.stop();
+        assertThat(granted).containsExactly(10L, 11L);
+        assertThat(errors).hasSize(4).endsWith(EtcdError.STOPPED);
+        assertThat(reads.size()).isZero();
+    }
+
+    private void awaitAbandonedAndWanted() {
+        reads.await(new Completion<>() {
+            @Override
+            public void complete(Long index) {
+                granted.add(index);
+            }
+
+            @Override
+            public void fail(EtcdError error) {
+                errors.add(error);
+            }
+
+            @Override
+            public boolean isAbandoned() {
+                return true;
+            }
+        });
+        await(1);
+    }
+
     private void wake() {
         wakes++;
     }

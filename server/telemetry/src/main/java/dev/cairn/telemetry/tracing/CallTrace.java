@@ -188,6 +188,8 @@ public final class CallTrace {
         watching.clear();
         creating.clear();
         Operations.Operation operation = request == null ? null : Operations.of(request, inParts, grantedLease);
+        // The proposal of a cancelled call keeps this trace until it is applied or times out.
+        request = null;
         // Requests that are invalid or refused because of load do not reach etcd's inner span.
         boolean inner = operation != null
                 && (wasProposed || (operation.reads() && status.getCode() != Status.Code.INVALID_ARGUMENT));
