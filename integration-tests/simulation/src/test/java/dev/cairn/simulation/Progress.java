@@ -1,10 +1,13 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.api.Completion;
+import dev.cairn.raft.PeerProgress;
 import dev.cairn.testing.history.Request;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 
 /**
  * Checks that a cluster at rest serves: each of its members completes a write and a linearizable read at the first
@@ -34,11 +37,10 @@ final class Progress {
     private static void check(
             SimMember.Process member, List<SimMember.Process> members, SimClient client, SimScheduler scheduler) {
         for (int attempt = 1; ; attempt++) {
+            runUntil(() -> members.stream().noneMatch(Progress::awaitsAcknowledgements), scheduler);
             long term = settledTerm(members);
             Set<String> open = ask(member, client);
-            for (long waited = 0; waited < ANSWER_NANOS && !open.isEmpty(); waited += STEP_NANOS) {
-                scheduler.runUntil(scheduler.now() + STEP_NANOS);
-            }
+            runUntil(open::isEmpty, scheduler);
             if (open.isEmpty()) {
                 return;
             }
@@ -46,6 +48,22 @@ final class Progress {
                 throw new AssertionError("progress: a cluster without faults has not completed " + open);
             }
         }
+    }
+
+    /** Runs for {@link #ANSWER_NANOS} at most. */
+    private static void runUntil(BooleanSupplier condition, SimScheduler scheduler) {
+        for (long waited = 0; waited < ANSWER_NANOS && !condition.getAsBoolean(); waited += STEP_NANOS) {
+            scheduler.runUntil(scheduler.now() + STEP_NANOS);
+        }
+    }
+
+    /**
+     * Whether this is a leader that still replicates the previous write. Two writes can fill the small window of a run.
+     * A follower may then get its own write in a snapshot, which has no response to give to the client.
+     */
+    private static boolean awaitsAcknowledgements(SimMember.Process process) {
+        Collection<PeerProgress> peers = process.raftStatus().progress().values();
+        return peers.stream().map(PeerProgress::match).distinct().count() > 1;
     }
 
     /** Returns the requests, each of which leaves the set when it has succeeded. */
