@@ -47,9 +47,18 @@ public final class PasswordHasher {
         if (bytes.length > PASSWORD_BYTES_MAX) {
             throw new AuthException(AuthError.PASSWORD_TOO_LONG);
         }
+        return hashWithNewSalt(bytes);
+    }
+
+    /** Takes as long as the check of a hash with this hasher's cost. That time does not depend on the password. */
+    void simulateCheck() {
+        hashWithNewSalt(new byte[0]);
+    }
+
+    private ByteString hashWithNewSalt(byte[] password) {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
-        return ByteString.copyFromUtf8(OpenBSDBCrypt.generate(VERSION, bytes, salt, cost));
+        return ByteString.copyFromUtf8(OpenBSDBCrypt.generate(VERSION, password, salt, cost));
     }
 
     /**

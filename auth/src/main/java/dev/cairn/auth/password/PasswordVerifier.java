@@ -2,7 +2,6 @@ package dev.cairn.auth.password;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import dev.cairn.auth.AuthException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -34,17 +33,6 @@ public final class PasswordVerifier {
     private final SecretKeySpec key;
 
     private final PasswordHasher hasher;
-    private final SecureRandom random;
-
-    /**
-     * A hash for unknown users. It has the same cost as the hashes of users, and no password that a client can send
-     * matches it. Created by the first check for any user, so that it does not delay the start of the member.
-     */
-    @GuardedBy("dummyHashLock")
-    private @Nullable ByteString dummyHash;
-
-    /** Held while the dummy hash is created; all checks wait for that. */
-    private final Object dummyHashLock = new Object();
 
     private final Object lock = new Object();
 
@@ -56,10 +44,7 @@ public final class PasswordVerifier {
     @GuardedBy("lock")
     private long correctAtRevision;
 
-    /**
-     *
-     * @param rememberedMax the maximum number of cached passwords; 0 disables the cache
-     */
+    /** @param rememberedMax the maximum number of cached passwords; 0 disables the cache */
     public PasswordVerifier(PasswordHasher hasher, SecureRandom random, int rememberedMax) {
         if (rememberedMax < 0) {
             throw new IllegalArgumentException("rememberedMax: " + rememberedMax + " (expected: >= 0)");
@@ -70,7 +55,6 @@ public final class PasswordVerifier {
         random.nextBytes(secret);
         this.key = new SecretKeySpec(secret, MAC);
         this.hasher = hasher;
-        this.random = random;
     }
 
     /**
@@ -112,10 +96,10 @@ public final class PasswordVerifier {
     }
 
     private boolean check(@Nullable ByteString stored, String password, long revision, ByteString fingerprint) {
-        ByteString unknown = dummyHash();
         if (stored == null || stored.isEmpty()) {
-            // Does the same work as for a known user; the password cannot match.
-            return PasswordHasher.matches(unknown, password);
+            // The response time must not reveal which users exist.
+            hasher.simulateCheck();
+            return false;
         }
         if (!PasswordHasher.matches(stored, password)) {
             return false;
@@ -134,21 +118,6 @@ public final class PasswordVerifier {
             }
         }
         return true;
-    }
-
-    private ByteString dummyHash() {
-        synchronized (dummyHashLock) {
-            ByteString hash = dummyHash;
-            if (hash == null) {
-                try {
-                    hash = hasher.hash(random.nextLong() + "/" + random.nextLong() + "/" + random.nextLong());
-                } catch (AuthException e) {
-                    throw new IllegalStateException("dummy password exceeds the length limit", e);
-                }
-                dummyHash = hash;
-            }
-            return hash;
-        }
     }
 
     private ByteString fingerprint(ByteString stored, String password) {

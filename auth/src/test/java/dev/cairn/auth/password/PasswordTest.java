@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -150,6 +151,28 @@ class PasswordTest {
             assertThat(result(verifier, queue, null, "pw", 7)).isFalse();
             assertThat(result(verifier, queue, ByteString.EMPTY, "", 7)).isFalse();
         }
+    }
+
+    /** A second hash would double the time of a login, which counts against the client's timeout. */
+    @Test
+    void shouldCreateAHashOnlyWhenThereIsNoneToCheck() throws AuthException {
+        AtomicInteger salts = new AtomicInteger();
+        @SuppressWarnings("serial")
+        SecureRandom counting = new SecureRandom() {
+            @Override
+            public void nextBytes(byte[] salt) {
+                salts.incrementAndGet();
+            }
+        };
+        ArrayDeque<Runnable> queue = new ArrayDeque<>();
+        PasswordVerifier verifier =
+                new PasswordVerifier(new PasswordHasher(counting, PasswordHasher.COST_MIN), random, 2);
+
+        assertThat(result(verifier, queue, hasher.hash("pw"), "pw", 7)).isTrue();
+        assertThat(salts).hasValue(0);
+        assertThat(result(verifier, queue, null, "a".repeat(PasswordHasher.PASSWORD_BYTES_MAX + 1), 7))
+                .isFalse();
+        assertThat(salts).hasValue(1);
     }
 
     @Test
