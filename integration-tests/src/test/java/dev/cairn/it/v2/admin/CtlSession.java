@@ -22,6 +22,9 @@ record CtlSession(List<String> lines) {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Map<String, String> V2 = Map.of("ETCDCTL_API", "2");
 
+    /** The default of two seconds for a request is too short to hash a password beside other tests. */
+    private static final List<String> TIMEOUTS = List.of("--timeout=10s", "--total-timeout=20s");
+
     static CtlSession of(String... lines) {
         return new CtlSession(Arrays.asList(lines));
     }
@@ -58,6 +61,7 @@ record CtlSession(List<String> lines) {
     static Command start(ServerProcess server, String arguments) {
         List<String> command =
                 new ArrayList<>(List.of(Etcd34Programs.etcdctl().toString(), "--endpoints", server.clientUrl()));
+        command.addAll(TIMEOUTS);
         Matcher words = Pattern.compile("'([^']*)'|(\\S+)").matcher(arguments);
         while (words.find()) {
             command.add(words.group(1) == null ? words.group(2) : words.group(1));
@@ -68,6 +72,9 @@ record CtlSession(List<String> lines) {
     /** Runs the script against both servers and compares each step. */
     void compare(ServerProcess real, ServerProcess ours, UnaryOperator<String> normal) {
         List<Step> expected = run(real, normal);
-        assertThat(run(ours, normal)).containsExactlyElementsOf(expected);
+        List<Step> actual = run(ours, normal);
+        for (int i = 0; i < lines.size(); i++) {
+            assertThat(actual.get(i)).as("step %d", i + 1).isEqualTo(expected.get(i));
+        }
     }
 }
