@@ -33,22 +33,7 @@ final class Answers {
     /** Like {@link #expect}, for a request whose client has given up. */
     <T> Completion<T> expectAbandoned(String request) {
         asked.add(request);
-        return new Completion<>() {
-            @Override
-            public void complete(T value) {
-                answered.add(request);
-            }
-
-            @Override
-            public void fail(EtcdError error) {
-                answered.add(request);
-            }
-
-            @Override
-            public boolean isAbandoned() {
-                return true;
-            }
-        };
+        return Completion.of(value -> answered.add(request), error -> answered.add(request), () -> true);
     }
 
     /** Checks that each request has exactly one answer, and that there are no other errors than these. */

@@ -8,7 +8,6 @@ import dev.cairn.admin.diagnosis.Timeline;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.api.MemberStatus;
@@ -189,7 +188,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             StreamObserver<?> call,
             Consumer<R> then) {
         RangeRequest keys = requestOf(range);
-        Consumer<AuthInfo> permitted = who -> Calls.runOn(threads, call, () -> {
+        Context context = Context.current();
+        Consumer<AuthInfo> permitted = who -> Calls.runOn(threads, call, context, () -> {
             try {
                 R result = read.run();
                 if (member.access().isStale(who)) {
@@ -201,12 +201,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 Calls.refuse(call, EtcdErrors.of(e));
             }
         });
-        member.access()
-                .check(
-                        operation,
-                        keys,
-                        Caller.current().credentials(),
-                        Completion.of(permitted, error -> Calls.refuse(call, error)));
+        member.access().check(operation, keys, Caller.current().credentials(), Calls.continuing(call, permitted));
     }
 
     private <R> void read(Operation operation, KeyRange range, Read<R> read, StreamObserver<R> call) {

@@ -132,7 +132,8 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
                                 audit.add(record(request, null, REQUESTED), onEventLoop(begin));
                             }
                         },
-                        error -> begin.run()));
+                        error -> begin.run(),
+                        this::isCancelled));
     }
 
     /** Records a watch that the caller may create. Then runs one of the tasks on the event loop. */

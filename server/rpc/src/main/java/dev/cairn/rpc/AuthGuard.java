@@ -1,7 +1,6 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.Message;
-import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Completion;
@@ -100,22 +99,11 @@ public final class AuthGuard {
                     return;
                 }
                 checking = true;
-                access.check(operation, (Message) request, caller.credentials(), new Completion<>() {
-                    @Override
-                    public void complete(AuthInfo who) {
-                        deliver(request);
-                    }
-
-                    @Override
-                    public void fail(EtcdError error) {
-                        refuse(error);
-                    }
-
-                    @Override
-                    public boolean isAbandoned() {
-                        return call.isCancelled();
-                    }
-                });
+                access.check(
+                        operation,
+                        (Message) request,
+                        caller.credentials(),
+                        Completion.of(who -> deliver(request), this::refuse, call::isCancelled));
             });
         }
 

@@ -210,7 +210,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 Calls.refuse(call, EtcdErrors.of(e.error()));
             }
         });
-        Calls.runOn(ofCaller(), call, inContext);
+        Calls.runOn(ofCaller(), call, Context.current(), inContext);
     }
 
     private Executor ofCaller() {

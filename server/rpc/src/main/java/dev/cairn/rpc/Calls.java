@@ -48,6 +48,11 @@ final class Calls {
         return call instanceof ServerCallStreamObserver<?> server && server.isCancelled();
     }
 
+    /** A completion that passes its value on, or ends the call with its error. */
+    static <V> Completion<V> continuing(StreamObserver<?> call, Consumer<V> next) {
+        return Completion.of(next, error -> refuse(call, error), () -> isCancelled(call));
+    }
+
     /** A completion that answers the call with the converted value. */
     static <V, R> Completion<V> answering(StreamObserver<R> call, Function<V, R> answer) {
         return new Forwarding<>(call) {
@@ -70,17 +75,18 @@ final class Calls {
 
     /**
      * Runs the call's work on an executor, unless the call has ended by then. Refuses the call when the executor's
-     * queue is full. In the call's context, a cancellation releases the work at once, because it refers to a request
-     * whose memory is no longer counted.
+     * queue is full. A cancellation releases the work at once, because it refers to a request whose memory is no longer
+     * counted.
+     *
+     * @param context the call's context, which reports the cancellation. After a wait, it is not the current one.
      */
-    static void runOn(Executor executor, StreamObserver<?> call, Runnable work) {
+    static void runOn(Executor executor, StreamObserver<?> call, Context context, Runnable work) {
         AtomicReference<@Nullable Runnable> queued = new AtomicReference<>(work);
         Context.CancellationListener release = ended -> {
             if (isCancelled(call)) {
                 queued.set(null);
             }
         };
-        Context context = Context.current();
         context.addListener(release, Runnable::run);
         try {
             executor.execute(() -> {

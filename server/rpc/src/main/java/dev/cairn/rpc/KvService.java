@@ -142,14 +142,11 @@ public final class KvService {
                 Calls.refuse(call, EtcdErrors.of(e));
             }
         };
+        Completion<AuthInfo> permitted = permitted(call, caller, () -> store.isShort(request), read);
         whenReadable(
                 request.getSerializable(),
                 call,
-                () -> access.check(
-                        Operation.RANGE,
-                        request,
-                        caller.credentials(),
-                        permitted(call, caller, () -> store.isShort(request), read)));
+                () -> access.check(Operation.RANGE, request, caller.credentials(), permitted));
     }
 
     /** Reads from the store and answers the call. */
@@ -160,6 +157,7 @@ public final class KvService {
 
     /** Continues with a read once it is permitted: a short one at once, a long one in its connection's turn. */
     private Completion<AuthInfo> permitted(StreamObserver<?> call, Caller caller, BooleanSupplier isShort, Read read) {
+        Context context = Context.current();
         return new Calls.Forwarding<>(call) {
             @Override
             public void complete(AuthInfo who) {
@@ -167,7 +165,8 @@ public final class KvService {
                     if (isShort.getAsBoolean()) {
                         read.run(who, MvccStore.UNSLICED);
                     } else {
-                        Calls.runOn(readers.of(caller.connection()), call, () -> read.run(who, readers::endSlice));
+                        Calls.runOn(
+                                readers.of(caller.connection()), call, context, () -> read.run(who, readers::endSlice));
                     }
                 });
             }
@@ -204,14 +203,11 @@ public final class KvService {
                 Calls.refuse(call, EtcdErrors.of(e));
             }
         };
+        Completion<AuthInfo> permitted = permitted(call, caller, () -> true, read);
         whenReadable(
                 request.getSerializable(),
                 call,
-                () -> access.check(
-                        Operation.RANGE_STREAM,
-                        request,
-                        caller.credentials(),
-                        permitted(call, caller, () -> true, read)));
+                () -> access.check(Operation.RANGE_STREAM, request, caller.credentials(), permitted));
     }
 
     private void put(PutRequest request, StreamObserver<PutResponse> call) {
@@ -266,13 +262,11 @@ public final class KvService {
                     Calls.refuse(call, e);
                 }
             };
+            Completion<AuthInfo> permitted = permitted(call, caller, () -> store.isShort(request), read);
             whenReadable(
                     RequestChecks.isSerializable(request),
                     call,
-                    () -> access.checkReadOnly(
-                            request,
-                            caller.credentials(),
-                            permitted(call, caller, () -> store.isShort(request), read)));
+                    () -> access.checkReadOnly(request, caller.credentials(), permitted));
             return;
         }
         propose(error, proposal, call, this::withHeader);
@@ -305,11 +299,10 @@ public final class KvService {
             read.run();
             return;
         }
-        Context context = Context.current();
         reads.await(new Calls.Forwarding<Long>(call) {
             @Override
             public void complete(Long index) {
-                context.run(read);
+                read.run();
             }
         });
     }

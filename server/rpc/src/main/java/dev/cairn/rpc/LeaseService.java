@@ -32,6 +32,7 @@ import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -148,11 +149,12 @@ public final class LeaseService {
 
     void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {
         Credentials caller = Caller.current().credentials();
+        Context context = Context.current();
         Completion<LeaseTimeToLiveResponse> completion = Calls.answering(call, Function.identity());
         reads.await(completion.after(index -> {
             long usersRevision = access.revision();
             Consumer<AuthInfo> permitted =
-                    who -> timeToLive(request, call, caller.executor(), completion.after(response -> {
+                    who -> timeToLive(request, call, context, caller.executor(), completion.after(response -> {
                         // The permissions by which the keys were checked have changed in the meantime. The age of the
                         // caller's token does not matter here.
                         if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
@@ -171,13 +173,14 @@ public final class LeaseService {
     private void timeToLive(
             LeaseTimeToLiveRequest request,
             StreamObserver<?> call,
+            Context context,
             Executor eventLoop,
             Completion<LeaseTimeToLiveResponse> completion) {
         if (!lessor.isPrimary()) {
             forward(request, completion);
             return;
         }
-        Calls.runOn(TimeToLives.executorFor(lessor, request, readers), call, () -> {
+        Calls.runOn(TimeToLives.executorFor(lessor, request, readers), call, context, () -> {
             try (ResponseMemory.Share memory = responses.share()) {
                 memory.take(TimeToLives.responseBytes(lessor, request, 1));
                 LeaseTimeToLiveResponse response = timeToLive(request);
@@ -185,7 +188,8 @@ public final class LeaseService {
                     completion.complete(response);
                 } else {
                     attachedKeys.await(
-                            eventLoop, completion.after(known -> timeToLive(request, call, eventLoop, completion)));
+                            eventLoop,
+                            completion.after(known -> timeToLive(request, call, context, eventLoop, completion)));
                 }
             } catch (LeaseException e) {
                 forward(request, completion);
@@ -221,12 +225,11 @@ public final class LeaseService {
 
     void leaseLeases(LeaseLeasesRequest request, StreamObserver<EncodedLeaseList> call) {
         Credentials caller = Caller.current().credentials();
-        Completion<AuthInfo> permitted = new Calls.Forwarding<>(call) {
-            @Override
-            public void complete(AuthInfo who) {
-                Calls.runOn(lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers, call, () -> list(call));
-            }
-        };
+        Context context = Context.current();
+        Completion<AuthInfo> permitted = Calls.continuing(call, who -> {
+            Executor executor = lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers;
+            Calls.runOn(executor, call, context, () -> list(call));
+        });
         Runnable check = () -> access.check(Operation.LEASE_LEASES, request, caller, permitted);
         if (lessor.isPrimary()) {
             // A leader that was paused may still have leases that its successor has revoked.

@@ -39,6 +39,7 @@ import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
 import dev.cairn.storage.snapshot.SnapshotStreams;
+import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -173,6 +174,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         Calls.runOn(
                 fullScans,
                 call,
+                Context.current(),
                 () -> Calls.answer(
                         call,
                         HashResponse.newBuilder()
@@ -183,7 +185,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     @Override
     public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> call) {
-        Calls.runOn(fullScans, call, () -> {
+        Calls.runOn(fullScans, call, Context.current(), () -> {
             try {
                 HashKv hash = store.hashKv(request.getRevision());
                 Calls.answer(
@@ -213,7 +215,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     @Override
     public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> call) {
-        Calls.runOn(fullScans, call, () -> {
+        Calls.runOn(fullScans, call, Context.current(), () -> {
             try {
                 LOG.info("starting defragment");
                 defragmentation.run();

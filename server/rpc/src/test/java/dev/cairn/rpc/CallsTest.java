@@ -49,11 +49,11 @@ class CallsTest {
 
     private WeakReference<RangeRequest> enqueue() {
         ServerCallHandler<RangeRequest, RangeResponse> handler = ServerCalls.asyncUnaryCall(
-                (request, observer) -> Calls.runOn(queue::add, observer, () -> served.add(request)));
+                (request, observer) -> Calls.runOn(queue::add, observer, context, () -> served.add(request)));
         RangeRequest request = RangeRequest.newBuilder().setLimit(1).build();
         ServerCall.Listener<RangeRequest> listener = handler.startCall(call, new Metadata());
         listener.onMessage(request);
-        context.run(listener::onHalfClose);
+        listener.onHalfClose();
         return new WeakReference<>(request);
     }
 }

@@ -1,6 +1,7 @@
 package dev.cairn.member.api;
 
 import dev.cairn.proto.EtcdError;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -19,6 +20,12 @@ public interface Completion<T> {
 
     /** Returns a completion that passes the outcome to one of two functions. */
     static <T> Completion<T> of(Consumer<? super T> onValue, Consumer<? super EtcdError> onError) {
+        return of(onValue, onError, () -> false);
+    }
+
+    /** Like {@link #of(Consumer, Consumer)}, for a caller that may give up waiting. */
+    static <T> Completion<T> of(
+            Consumer<? super T> onValue, Consumer<? super EtcdError> onError, BooleanSupplier abandoned) {
         return new Completion<>() {
             @Override
             public void complete(T value) {
@@ -28,6 +35,11 @@ public interface Completion<T> {
             @Override
             public void fail(EtcdError error) {
                 onError.accept(error);
+            }
+
+            @Override
+            public boolean isAbandoned() {
+                return abandoned.getAsBoolean();
             }
         };
     }

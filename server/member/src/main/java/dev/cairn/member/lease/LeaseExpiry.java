@@ -8,7 +8,6 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.thread.NanoClock;
-import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
@@ -117,27 +116,11 @@ public final class LeaseExpiry implements ExpirySink {
 
     private void propose(InternalRaftRequest.Builder request, Consumer<MessageLite> applied, Runnable settled) {
         long term = promotedTerm.getAsLong();
-        proposer.propose(request, new Completion<MessageLite>() {
-            @Override
-            public void complete(MessageLite result) {
-                applied.accept(result);
-                settled.run();
-            }
-
-            @Override
-            public void fail(EtcdError error) {
-                settled.run();
-            }
-
-            /**
-             * Drops the request if the leadership in which it was made has ended. In a later term, at another leader or
-             * here, it could revoke a lease which has been renewed since.
-             */
-            @Override
-            public boolean isAbandoned() {
-                return term == LeaseRole.NO_TERM || term != promotedTerm.getAsLong();
-            }
-        });
+        // The request is dropped if the leadership in which it was made has ended. In a later term, at another leader
+        // or here, it could revoke a lease which has been renewed since.
+        BooleanSupplier deposed = () -> term == LeaseRole.NO_TERM || term != promotedTerm.getAsLong();
+        proposer.propose(
+                request, Completion.of(applied.andThen(result -> settled.run()), error -> settled.run(), deposed));
     }
 
     /** The revocations that were proposed together, and the pause after them. Thread-safe. */

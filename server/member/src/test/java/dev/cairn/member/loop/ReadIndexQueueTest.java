@@ -211,22 +211,7 @@ class ReadIndexQueueTest {
     }
 
     private void awaitAbandonedAndWanted() {
-        reads.await(new Completion<>() {
-            @Override
-            public void complete(Long index) {
-                granted.add(index);
-            }
-
-            @Override
-            public void fail(EtcdError error) {
-                errors.add(error);
-            }
-
-            @Override
-            public boolean isAbandoned() {
-                return true;
-            }
-        });
+        reads.await(Completion.of(granted::add, errors::add, () -> true));
         await(1);
     }
 

@@ -3,7 +3,6 @@ package dev.cairn.member.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.membership.Cluster;
@@ -218,22 +217,9 @@ class SoleVoterTest {
 
     @Test
     void shouldNotProposeAbandonedRequests() throws IOException {
-        proposals.propose(InternalRaftRequest.newBuilder().setPut(PutRequest.getDefaultInstance()), new Completion<>() {
-            @Override
-            public void complete(MessageLite answer) {
-                answers.add((PutResponse) answer);
-            }
-
-            @Override
-            public void fail(EtcdError error) {
-                errors.add(error);
-            }
-
-            @Override
-            public boolean isAbandoned() {
-                return true;
-            }
-        });
+        proposals.propose(
+                InternalRaftRequest.newBuilder().setPut(PutRequest.getDefaultInstance()),
+                Completion.of(answer -> answers.add((PutResponse) answer), errors::add, () -> true));
         settle();
 
         assertThat(errors).containsExactly(EtcdError.REQUEST_CANCELED);
