@@ -44,8 +44,19 @@ class CommonSuiteTest {
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
     private static final int JOBS = Integer.getInteger("cairn.suite.jobs", 1);
-    private static final List<String> IN_NAMESPACE =
-            List.of("unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh");
+
+    /** A test that panics does not stop its members. They end with its PID namespace. */
+    private static final List<String> IN_NAMESPACE = List.of(
+            "unshare",
+            "--net",
+            "--pid",
+            "--kill-child",
+            "--mount-proc",
+            "sh",
+            "-c",
+            "ip link set lo up && exec \"$@\"",
+            "sh");
+
     private static final Pattern RESULT = Pattern.compile("^ *--- (PASS|FAIL|SKIP): (\\S+) \\([0-9.]+s\\)");
     private static final int OUTPUT_MAX = 20_000;
 
