@@ -233,10 +233,14 @@ class ScheduledBackupTest {
                 }
                 ctl(server, "compact", Long.toString(revision(server)), "--physical");
             }
-            assertThat(Etcdutl.ours("doctor", "--endpoints=" + server.clientUrl())
-                            .out())
-                    .contains("[stale-backups]")
-                    .doesNotContain("[nospace]");
+            // A retry of the archive may just have skipped the compacted revisions. Only new ones make it fail again.
+            server.await("a report of failing backups", LIMIT, () -> {
+                ctl(server, "put", "key", "v".repeat(100_000));
+                String report = Etcdutl.ours("doctor", "--endpoints=" + server.clientUrl())
+                        .out();
+                assertThat(report).doesNotContain("[nospace]");
+                return report.contains("[stale-backups]");
+            });
         }
     }
 

@@ -118,6 +118,15 @@ public final class Browser implements AutoCloseable {
         return retry(() -> assertThat(text()).contains(texts));
     }
 
+    /** Continues a search whenever it pauses. How many keys it examines before that depends on the server's speed. */
+    Browser searchesUntil(String result) {
+        return retry(() -> {
+            evaluate("[...document.querySelectorAll('button:enabled')]"
+                    + ".find((each) => each.textContent.endsWith('searched; continue'))?.click()");
+            assertThat(text()).contains(result);
+        });
+    }
+
     Browser seesPattern(String pattern) {
         return retry(() -> assertThat(text()).containsPattern(pattern));
     }

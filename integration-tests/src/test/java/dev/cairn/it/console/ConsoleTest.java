@@ -100,7 +100,7 @@ class ConsoleTest {
                 .sees("1000199")
                 .click("More")
                 .sees("1000399");
-        browser.type("search", "v999999").click("in values too").click("Show").sees("/many/1999999");
+        browser.type("search", "v999999").click("in values too").click("Show").searchesUntil("/many/1999999");
         site.put("user:ada:mail", "ada@example.org");
         open("#keys?prefix=user:&separator=:")
                 .sees("ada:")

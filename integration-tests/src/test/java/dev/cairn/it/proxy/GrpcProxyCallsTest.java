@@ -68,6 +68,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GrpcProxyCallsTest {
     private static final long LEASE = 77;
 
+    /**
+     * etcd's proxy starts to renew a lease before it counts the client's request, so it may discard the first response.
+     * The next one follows after a third of the TTL, which must be within the deadline of the call.
+     */
+    private static final long TTL_SECONDS = 60;
+
     @TempDir
     Path directory;
 
@@ -148,10 +154,10 @@ class GrpcProxyCallsTest {
         steps.add(new Step(KVGrpc.getRangeStreamMethod(), Wires.range("a")));
         steps.add(new Step(
                 LeaseGrpc.getLeaseGrantMethod(),
-                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build()));
+                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS).build()));
         steps.add(new Step(
                 LeaseGrpc.getLeaseGrantMethod(),
-                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build()));
+                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS).build()));
         steps.add(new Step(
                 KVGrpc.getPutMethod(),
                 put("leased", "1").toBuilder().setLease(LEASE).build()));
@@ -286,7 +292,7 @@ class GrpcProxyCallsTest {
                 .replaceAll("member_id: -?[0-9]+ ?", "")
                 // The proxies generate some headers themselves, without all values.
                 .replaceAll("raft_term: [0-9]+ ?", "")
-                .replaceAll("TTL: (59[0-9]|600)", "TTL: 600")
+                .replaceAll("TTL: 5[0-9]\\b", "TTL: " + TTL_SECONDS)
                 .replaceAll("hash: -?[0-9]+", "hash");
     }
 
