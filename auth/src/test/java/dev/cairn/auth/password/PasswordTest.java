@@ -157,7 +157,6 @@ class PasswordTest {
     @Test
     void shouldCreateAHashOnlyWhenThereIsNoneToCheck() throws AuthException {
         AtomicInteger salts = new AtomicInteger();
-        @SuppressWarnings("serial")
         SecureRandom counting = new SecureRandom() {
             @Override
             public void nextBytes(byte[] salt) {

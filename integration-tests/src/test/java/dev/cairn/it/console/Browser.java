@@ -121,7 +121,7 @@ public final class Browser implements AutoCloseable {
     /** Continues a search whenever it pauses. How many keys it examines before that depends on the server's speed. */
     Browser searchesUntil(String result) {
         return retry(() -> {
-            evaluate("[...document.querySelectorAll('button:enabled')]"
+            evaluate("[...document.querySelectorAll('button')]"
                     + ".find((each) => each.textContent.endsWith('searched; continue'))?.click()");
             assertThat(text()).contains(result);
         });
