@@ -89,6 +89,13 @@ public final class StoreFlusher implements Flusher {
     /** An entry whose changes take more than {@code 1 / PART_SHARE} of the overlay's limit is flushed in parts. */
     private static final int PART_SHARE = 8;
 
+    /**
+     * The parts after the first are smaller, so that the one that is written and the one that grows fit into the heap's
+     * survivor space together. Otherwise every change would be promoted, and kept until a full collection. The first
+     * part is larger so that few entries are split at all, because a split writes the whole buffered index.
+     */
+    private static final int LATER_PART_SHARE = 16;
+
     /** A part has fewer changes than usual if the overlay cannot hold so many of this size. */
     private static final long SMALL_CHANGE_BYTES = 256;
 
@@ -211,10 +218,12 @@ public final class StoreFlusher implements Flusher {
      * Whether a part of the open entry must be flushed after this many changes. Called on the apply loop.
      *
      * @param keyBytes the length of the keys that were changed since the last part
+     * @param partlyFlushed whether a part of these changes was flushed already
      */
-    public boolean isPartDue(long changes, long keyBytes) {
+    public boolean isPartDue(long changes, long keyBytes, boolean partlyFlushed) {
+        long partBytes = options.overlayBytesMax() / (partlyFlushed ? LATER_PART_SHARE : PART_SHARE);
         return (changes % partChanges == 0 || keyBytes >= options.limits().keyBytesAtOnce())
-                && state.overlay().view().active().bytes() > options.overlayBytesMax() / PART_SHARE;
+                && state.overlay().view().active().bytes() > partBytes;
     }
 
     /**
@@ -258,8 +267,7 @@ public final class StoreFlusher implements Flusher {
                 txn.put(Layout.STORE, Layout.STORE_UNFINISHED, Layout.longBytes(durableRevision + 1));
             }
             PartialEntryCleanup.keepReplaced(txn, part);
-            writeVersions(part, txn);
-            txn.completeIndex();
+            writeVersions(part, txn.unbuffered());
             countFlush(part, txn);
             txn.commit();
         } catch (BackendException e) {

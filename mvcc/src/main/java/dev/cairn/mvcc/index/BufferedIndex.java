@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Crash.</b> What was only in memory is computed again from the revisions when the store is opened
  * ({@link #open}). For this purpose, {@link Layout#STORE_INDEXED} names the main revision up to which the tables in the
  * backend are complete; without it, they are complete altogether. Compaction removes revisions only up to there
- * ({@link #isIndexed}), and parts of a long log entry are not kept in memory ({@link Write#completeIndex}).
+ * ({@link #isIndexed}), and parts of a long log entry are not kept in memory ({@link Write#unbuffered}).
  *
  * <p><b>Memory.</b> Two generations take turns. The memory of a generation is used again once the last reader that
  * could see it has closed its transaction; so no garbage gathers while the store is written.
@@ -459,6 +459,15 @@ public final class BufferedIndex extends ForwardingBackend {
                 closeGeneration();
                 writeClosed(Integer.MAX_VALUE);
             }
+        }
+
+        /**
+         * Completes the index and returns the backend's own transaction, for changes that are not to be kept in memory.
+         * The caller still commits and closes this transaction, and adds no entries to it in between.
+         */
+        public WriteTxn unbuffered() {
+            completeIndex();
+            return txn;
         }
 
         /** Closes the current generation, unless another one is still being written. */

@@ -194,6 +194,17 @@ public final class RangeCursor implements AutoCloseable {
         return version != null ? version.key().asReadOnlyByteBuffer() : stored.keyBuffer();
     }
 
+    /** The state of the current key. The cursor must read above all revisions, so that no version is superseded. */
+    public KeyState newest() {
+        if (version != null) {
+            return version.state();
+        }
+        if (superseded != null) {
+            throw new IllegalStateException("the version at revision " + superseded + " is not the newest of its key");
+        }
+        return KeyState.decode(entry);
+    }
+
     public Revision revision() {
         if (version != null) {
             return version.revision();

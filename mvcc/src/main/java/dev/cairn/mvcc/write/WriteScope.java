@@ -54,8 +54,8 @@ public final class WriteScope implements AutoCloseable {
     private ReadView view;
     private OverlayGeneration active;
 
-    /** The events of the changes since the last part that was flushed. */
-    private final List<Event> events = new ArrayList<>();
+    /** The changes since the last part that was flushed. */
+    private final List<Version> versions = new ArrayList<>();
 
     private long changes;
 
@@ -119,7 +119,7 @@ public final class WriteScope implements AutoCloseable {
         KeyState created = new KeyState(
                 predecessor.id(), revision, predecessor.nextStep(), false, create, version, lease, keyValue.size());
         accounting.quotas().written(view, key, old, value);
-        add(key, created, predecessor, keyValue);
+        add(key, old, created, predecessor, keyValue);
         if (!lives) {
             keys++;
             scan.keyCreated(key);
@@ -161,16 +161,17 @@ public final class WriteScope implements AutoCloseable {
         } else {
             // Deletes in batches: a cursor must not continue over keys that were changed since, and a list of all keys
             // could be long.
-            List<ByteString> found;
+            List<LiveKey> found;
             KeyRange left = range;
             do {
                 found = nextKeys(left);
-                for (ByteString key : found) {
-                    deleted += delete(key, request.getPrevKv() ? previous : null) ? 1 : 0;
+                for (LiveKey live : found) {
+                    deleteLive(live.key(), live.state(), request.getPrevKv() ? previous : null);
                 }
+                deleted += found.size();
                 left = found.isEmpty()
                         ? left
-                        : new KeyRange(found.get(found.size() - 1).concat(ZERO), range.end());
+                        : new KeyRange(found.get(found.size() - 1).key().concat(ZERO), range.end());
             } while (isBatch(found.size(), lengthOf(found)));
         }
         DeleteRangeResponse.Builder response =
@@ -181,14 +182,17 @@ public final class WriteScope implements AutoCloseable {
         return built;
     }
 
+    /** A key with its newest version, which neither a flush nor a compaction changes. */
+    private record LiveKey(ByteString key, KeyState state) {}
+
     /** The first live keys of the range. */
-    private List<ByteString> nextKeys(KeyRange range) {
-        List<ByteString> found = new ArrayList<>();
+    private List<LiveKey> nextKeys(KeyRange range) {
+        List<LiveKey> found = new ArrayList<>();
         long bytes = 0;
         try (RangeCursor cursor = view.range(range, Long.MAX_VALUE - 1)) {
             while (!isBatch(found.size(), bytes) && cursor.next()) {
                 ByteString key = cursor.key();
-                found.add(key);
+                found.add(new LiveKey(key, cursor.newest()));
                 bytes += key.size();
             }
         }
@@ -200,8 +204,8 @@ public final class WriteScope implements AutoCloseable {
                 || bytes >= state.limits().keyBytesAtOnce();
     }
 
-    private static long lengthOf(List<ByteString> keys) {
-        return keys.stream().mapToLong(ByteString::size).sum();
+    private static long lengthOf(List<LiveKey> keys) {
+        return keys.stream().mapToLong(live -> live.key().size()).sum();
     }
 
     /** Deletes those of the keys that exist, in key order. */
@@ -220,6 +224,11 @@ public final class WriteScope implements AutoCloseable {
         if (old == null || old.tombstone()) {
             return false;
         }
+        deleteLive(key, old, previous);
+        return true;
+    }
+
+    private void deleteLive(ByteString key, KeyState old, @Nullable KeyValueCollector previous) {
         if (previous != null) {
             addPrevious(old, previous);
         }
@@ -227,11 +236,10 @@ public final class WriteScope implements AutoCloseable {
         Predecessor predecessor = predecessor(old, revision);
         KeyState deleted = KeyState.tombstone(predecessor.id(), revision, predecessor.nextStep());
         accounting.quotas().written(view, key, old, null);
-        add(key, deleted, predecessor, KeyValues.tombstone(key));
+        add(key, old, deleted, predecessor, KeyValues.tombstone(key));
         keys--;
         scan.keyDeleted(key);
         updateLeases(key, old, deleted);
-        return true;
     }
 
     /** The newest version must be in the overlay already, because other threads may look its revision up at once. */
@@ -276,24 +284,34 @@ public final class WriteScope implements AutoCloseable {
         return new Predecessor(old.id(), old.revision(), old.step(), old.tombstone());
     }
 
-    private void add(ByteString key, KeyState created, Predecessor predecessor, ByteString keyValue) {
-        Version version = new Version(
-                key, created, keyValue, predecessor.revision(), predecessor.tombstone(), active.newest(key));
+    private void add(
+            ByteString key, @Nullable KeyState old, KeyState created, Predecessor predecessor, ByteString keyValue) {
+        Version older = old != null && active.changes().mayHold(old.revision()) ? active.newest(key) : null;
+        Version version = new Version(key, created, keyValue, predecessor.revision(), predecessor.tombstone(), older);
         active.add(version);
         accounting.writes().record(key);
         changes++;
-        events.add(version.event());
+        versions.add(version);
         keyBytes += key.size();
-        if (flusher.isPartDue(changes, keyBytes)) {
+        if (flusher.isPartDue(changes, keyBytes, partlyFlushed)) {
             keyBytes = 0;
             view.close();
             flusher.flushPart();
             partlyFlushed = true;
-            listener.onPart(base + 1, List.copyOf(events));
-            events.clear();
+            listener.onPart(base + 1, events());
+            versions.clear();
             active = state.overlay().active();
             view = state.open();
         }
+    }
+
+    /** The events are created only when they are published, so that few of them survive a garbage collection. */
+    private List<Event> events() {
+        Event[] events = new Event[versions.size()];
+        for (int i = 0; i < events.length; i++) {
+            events[i] = versions.get(i).event();
+        }
+        return List.of(events);
     }
 
     static ResponseHeader header(long revision) {
@@ -304,7 +322,7 @@ public final class WriteScope implements AutoCloseable {
     public void finish() {
         close();
         if (partlyFlushed) {
-            listener.onPart(base + 1, List.copyOf(events));
+            listener.onPart(base + 1, events());
         }
         if (changes > 0) {
             FailPoint.BEFORE_WRITEBACK_BUF.hit();
@@ -313,7 +331,7 @@ public final class WriteScope implements AutoCloseable {
             if (partlyFlushed) {
                 listener.onLongRevision(base + 1);
             } else {
-                listener.onEvents(base + 1, List.copyOf(events));
+                listener.onEvents(base + 1, events());
             }
         }
     }
