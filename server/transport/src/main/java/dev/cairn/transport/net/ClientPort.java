@@ -71,6 +71,7 @@ public final class ClientPort {
     private final ServingGate gate = new ServingGate();
     private final ServingGate metricsGate = new ServingGate();
     private final List<GrpcListener> servers = new ArrayList<>();
+    private final List<ServedMethods> registries = new ArrayList<>();
     private final HttpListeners http;
     private final HttpListeners metrics;
     private final List<Path> socketFiles = new ArrayList<>();
@@ -121,7 +122,7 @@ public final class ClientPort {
     /**
      * Binds all addresses, or none.
      *
-     * @param content called when the first call arrives, which is after {@link #serve} or {@link #serveMetrics}
+     * @param content not called before {@link #serve} or {@link #serveMetrics}, and must not wait from then on
      * @throws IOException when an address cannot be bound or TLS cannot be set up; the message names the address or the
      *     file
      */
@@ -193,9 +194,13 @@ public final class ClientPort {
         return List.copyOf(addresses);
     }
 
-    /** Starts to serve the metrics URLs only. As in etcd, probes get a response while a member waits for a quorum. */
+    /**
+     * Starts to serve the metrics URLs only. As in etcd, probes get a response while a member waits for a quorum. The
+     * port uses that time to prepare its gRPC methods.
+     */
     public void serveMetrics() {
         metricsGate.open();
+        registries.forEach(ServedMethods::prepare);
     }
 
     /** The budget of the connections, their streams and their requests. */
@@ -265,6 +270,7 @@ public final class ClientPort {
                         options,
                         http == null || !secure ? null : new Http2RequestHandler(http, bodyBytesMax));
         servers.add(listener);
+        registries.add(methods);
         urls.forEach(each -> bound(each, listener.address()));
     }
 

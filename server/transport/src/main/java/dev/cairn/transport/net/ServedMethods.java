@@ -37,6 +37,14 @@ final class ServedMethods extends HandlerRegistry {
         this.content = content;
     }
 
+    /**
+     * Builds the table unless it exists. In a new JVM, that parses the schemas of all services and takes tens of
+     * milliseconds, for which neither a call nor its event loop should wait.
+     */
+    void prepare() {
+        table();
+    }
+
     private Table table() {
         Table known = table;
         if (known == null) {
