@@ -166,17 +166,16 @@ class KeysDuelTest {
     @Test
     @MostlyWaits
     void shouldSendExpiryEventsAsEtcdDoes() throws Exception {
-        for (V2Client client : List.of(theirs, ours)) {
-            client.put("/dir/in/file", "value=1");
-            client.put("/file", "value=x&ttl=2");
-        }
         V2Client.Wait[] waits = new V2Client.Wait[6];
         int next = 0;
         for (V2Client client : List.of(theirs, ours)) {
-            waits[next++] = client.await("/file?wait=true");
+            client.put("/dir/in/file", "value=1");
+            // With an index, a wait gets its event even if the node expires before the wait begins.
+            long file = client.put("/file", "value=x&ttl=2").index();
+            waits[next++] = client.await("/file?wait=true&waitIndex=" + (file + 1));
             waits[next++] = client.await("/dir/in/file?wait=true");
-            client.put("/dir?prevExist=true", "ttl=3");
-            waits[next++] = client.await("/dir?wait=true&recursive=true");
+            long dir = client.put("/dir?prevExist=true", "ttl=3").index();
+            waits[next++] = client.await("/dir?wait=true&recursive=true&waitIndex=" + (dir + 1));
         }
         for (int i = 0; i < 3; i++) {
             JsonObject their = event(waits[i]);
