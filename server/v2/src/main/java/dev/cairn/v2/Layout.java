@@ -12,6 +12,7 @@ import java.util.Locale;
  *   facts/a/b           what v3 does not store for the file: creation index (if a set replaced the file), expiration
  *   facts/a/            the same for the directory /a
  *   expiring/TIME/a     a directory that expires at TIME, in nanoseconds; finds it after its lease deleted the marker
+ *   tickets/a/b//N-L    a write to /a/b that waits for its turn, with its number and its lease
  *   action              describes the last write; its value at each revision is the source of that revision's event
  * </pre>
  *
@@ -25,6 +26,7 @@ public final class Layout {
     private static final String KEYS = PREFIX + "keys";
     private static final String FACTS = PREFIX + "facts";
     private static final String EXPIRING = PREFIX + "expiring/";
+    private static final String TICKETS = PREFIX + "tickets";
 
     static final ByteString ACTION = ByteString.copyFromUtf8(PREFIX + "action");
 
@@ -52,6 +54,16 @@ public final class Layout {
 
     static ByteString factsEnd(String path) {
         return ByteString.copyFromUtf8(FACTS + path + "0");
+    }
+
+    /** The start of the range of a path's tickets. No path has two slashes in a row, so the ranges do not overlap. */
+    static ByteString ticketsBegin(String path) {
+        return ByteString.copyFromUtf8(TICKETS + path + "//");
+    }
+
+    static ByteString ticket(String path, long number, long lease) {
+        return ticketsBegin(path)
+                .concat(ByteString.copyFromUtf8(String.format(Locale.ROOT, "%020d-%016x", number, lease)));
     }
 
     /** The start of the range of entries for expiring directories. */

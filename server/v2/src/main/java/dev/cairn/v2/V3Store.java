@@ -8,8 +8,10 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The store as seen by one request. Every call completes asynchronously, never from inside the call itself, and
@@ -54,6 +56,9 @@ public interface V3Store {
      * the thread of the other callbacks.
      */
     <T> CompletionStage<T> runInBackground(Supplier<T> work);
+
+    /** Completes on the thread of the other callbacks, when the event has happened or the time has passed. */
+    CompletionStage<?> awaitAtMost(CompletableFuture<@Nullable Void> event, long nanos);
 
     /** An open watch. */
     interface Watch {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One write: reads the node, decides, and commits a transaction that is conditional on what was read; if the condition
  * fails, it starts again. The first read is serializable; an error is returned only if a linearizable read confirms it.
- * Confined to the callbacks of the store.
+ * A write that keeps losing conflicts queues with a {@link WriteTicket}. Confined to the callbacks of the store.
  */
 final class WriteRequest {
     /** The request timeout of etcd. */
@@ -20,7 +20,7 @@ final class WriteRequest {
 
     /**
      * After this many attempts, an in-order key may have a lower name than its index, so that the write succeeds
-     * despite concurrent writes.
+     * despite writes to other paths. If it fails once more, it queues.
      */
     private static final int EXACT_ATTEMPTS = 8;
 
@@ -31,7 +31,8 @@ final class WriteRequest {
     private final Clocks clocks;
     private final long nowNanos;
     private final long expiration;
-    private final long begun;
+    private final long deadline;
+    private final WriteTicket ticket;
     private int attempts;
     private boolean linearizable;
     private long lease;
@@ -41,14 +42,19 @@ final class WriteRequest {
         this.request = request;
         this.clocks = clocks;
         nowNanos = clocks.wallNanos();
-        begun = clocks.monotonicNanos();
+        deadline = clocks.monotonicNanos() + LIMIT_NANOS;
+        ticket = new WriteTicket(v3, clocks, request.path(), deadline);
         Long ttl = request.ttl();
         // Overflow wraps around, as in etcd.
         expiration = ttl == null ? 0 : nowNanos + ttl * TimeUnit.SECONDS.toNanos(1);
     }
 
     CompletionStage<Reply> write() {
-        if (clocks.monotonicNanos() - begun > LIMIT_NANOS) {
+        return attempt().whenComplete((reply, failure) -> ticket.release());
+    }
+
+    private CompletionStage<Reply> attempt() {
+        if (clocks.monotonicNanos() - deadline >= 0) {
             dropLease();
             return CompletableFuture.failedFuture(new V3Failure(V3Failure.Kind.OTHER, TIMED_OUT));
         }
@@ -58,6 +64,7 @@ final class WriteRequest {
     }
 
     private CompletionStage<Reply> found(LookupResult found) {
+        ticket.observe(found.revision());
         Node node = found.node();
         boolean occupiedMatters = request.method().equals("DELETE")
                 && request.dir()
@@ -75,11 +82,11 @@ final class WriteRequest {
 
     private CompletionStage<Reply> decide(LookupResult found, boolean occupied) {
         WritePlan plan = new WriteRules(request, found, expiration, lease, nowNanos)
-                .decide(occupied, attempts <= EXACT_ATTEMPTS);
+                .decide(occupied, attempts <= EXACT_ATTEMPTS && !ticket.isHeld());
         V2Error refusal = plan.refusal();
         if (refusal != null && !linearizable) {
             linearizable = true;
-            return write();
+            return attempt();
         }
         if (refusal != null) {
             dropLease();
@@ -94,7 +101,7 @@ final class WriteRequest {
                         return decide(found, occupied);
                     });
         }
-        return v3.txn(plan.transaction())
+        return v3.txn(ticket.guard(plan.transaction()))
                 .handle((response, failure) -> ended(plan, response, failure))
                 .thenCompose(next -> next);
     }
@@ -103,7 +110,7 @@ final class WriteRequest {
         if (V3Failure.isOf(failure, V3Failure.Kind.LEASE_NOT_FOUND)) {
             // The lease has expired in the meantime, or, after a pause, it had little time left.
             lease = 0;
-            return write();
+            return attempt();
         }
         if (failure != null) {
             // If the outcome is unknown, the node may use the lease, so the lease is left to expire.
@@ -113,7 +120,8 @@ final class WriteRequest {
             }
             return CompletableFuture.failedFuture(failure);
         }
-        if (response != null && response.getSucceeded()) {
+        Objects.requireNonNull(response);
+        if (response.getSucceeded()) {
             if (plan.replacedLease() != 0) {
                 v3.revoke(plan.replacedLease());
             }
@@ -121,11 +129,13 @@ final class WriteRequest {
                     done(plan, response.getHeader().getRevision()));
         }
         String left = plan.firstNew();
-        if (left == null || response == null || !isOrphaned(response)) {
-            return write();
+        if (left == null || !isOrphaned(response)) {
+            return attempts > EXACT_ATTEMPTS || WriteTicket.hasYielded(response)
+                    ? ticket.awaitTurn().thenCompose(turn -> attempt())
+                    : attempt();
         }
         Node ended = new Node(left, true, null, 0, 0, 0, 0, List.of());
-        return ExpiredDirectorySweep.remove(v3, ended, nowNanos, null).thenCompose(swept -> write());
+        return ExpiredDirectorySweep.remove(v3, ended, nowNanos, null).thenCompose(swept -> attempt());
     }
 
     /** Whether there are keys below a directory that does not exist. */

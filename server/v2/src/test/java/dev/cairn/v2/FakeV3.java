@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A store in memory with all v3 functions that the v2 API uses. Calls are answered by {@link #run}, never from inside
@@ -67,6 +68,8 @@ final class FakeV3 implements V3Store {
         }
     }
 
+    private record Timer(long dueNanos, CompletableFuture<@Nullable Void> event) {}
+
     /** The states by revision; state 0 is empty. */
     private final List<State> states = new ArrayList<>();
 
@@ -75,6 +78,8 @@ final class FakeV3 implements V3Store {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Runnable> beforeTransactions = new ArrayDeque<>();
     private final Set<Long> leases = new HashSet<>();
+    private final List<Timer> timers = new ArrayList<>();
+    private long passedNanos;
     private long compacted;
 
     /** The memory limit for responses, and the memory in use. */
@@ -102,6 +107,18 @@ final class FakeV3 implements V3Store {
     /** The leases that have not expired. */
     Set<Long> leases() {
         return leases;
+    }
+
+    long openWatches() {
+        return watches.stream().filter(watch -> !watch.cancelled).count();
+    }
+
+    /** Ends the waits whose time is up. Leases do not expire by themselves. */
+    void pass(long nanos) {
+        passedNanos += nanos;
+        timers.stream()
+                .filter(timer -> timer.dueNanos() <= passedNanos)
+                .forEach(timer -> timer.event().complete(null));
     }
 
     /** All keys, as strings. */
@@ -270,6 +287,12 @@ final class FakeV3 implements V3Store {
         return later(work);
     }
 
+    @Override
+    public CompletionStage<?> awaitAtMost(CompletableFuture<@Nullable Void> event, long nanos) {
+        timers.add(new Timer(passedNanos + nanos, event));
+        return event.thenRunAsync(() -> {}, tasks::add);
+    }
+
     private <T> CompletionStage<T> later(Supplier<T> answer) {
         CompletableFuture<T> stage = new CompletableFuture<>();
         tasks.add(() -> {
@@ -292,7 +315,8 @@ final class FakeV3 implements V3Store {
         }
         State state = request.getRevision() == 0 ? now : states.get((int) request.getRevision());
         RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(header());
-        for (KeyValue kv : state.values()) {
+        boolean descending = request.getSortOrder() == RangeRequest.SortOrder.DESCEND;
+        for (KeyValue kv : (descending ? state.descendingMap() : state).values()) {
             if (isIn(kv.getKey(), request.getKey(), request.getRangeEnd())) {
                 if (request.getLimit() != 0 && response.getKvsCount() == request.getLimit()) {
                     return response.setMore(true).build();

@@ -1,6 +1,7 @@
 package dev.cairn.v2;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,12 +25,25 @@ final class Session implements Clocks {
     }
 
     void passSeconds(long seconds) {
-        nanos += seconds * 1_000_000_000L;
+        pass(Duration.ofSeconds(seconds));
+    }
+
+    void pass(Duration time) {
+        nanos += time.toNanos();
+        store.pass(time.toNanos());
     }
 
     /** Sends a request; returns the status and the body of the reply, without the line end. */
     String send(String method, String target, String form) {
-        Reply reply = serve(method, target, form);
+        return text(serve(method, target, form));
+    }
+
+    /** Like {@link #send}, but the request only proceeds when the test runs the store. */
+    CompletableFuture<String> start(String method, String target, String form) {
+        return submit(method, target, form).thenApply(Session::text);
+    }
+
+    private static String text(Reply reply) {
         if (reply instanceof Reply.Listed listed) {
             StringBuilder body = new StringBuilder("200 ");
             listed.parts().forEachRemaining(body::append);
@@ -39,16 +53,20 @@ final class Session implements Clocks {
         return complete.status() + " " + complete.body().strip();
     }
 
-    private Reply serve(String method, String target, String form) {
+    private CompletableFuture<Reply> submit(String method, String target, String form) {
         String[] parts = target.split("\\?", 2);
         KeysApi.Parsed parsed = KeysApi.parse(
                 method, parts[0], parts.length == 1 ? "" : parts[1], FORM, form.getBytes(StandardCharsets.UTF_8));
         KeyRequest request = parsed.request();
         V2Error error = parsed.error();
         if (request == null) {
-            return KeysApi.refused(java.util.Objects.requireNonNull(error));
+            return CompletableFuture.completedFuture(KeysApi.refused(java.util.Objects.requireNonNull(error)));
         }
-        CompletableFuture<Reply> reply = keys.serve(request, store).toCompletableFuture();
+        return keys.serve(request, store).toCompletableFuture();
+    }
+
+    private Reply serve(String method, String target, String form) {
+        CompletableFuture<Reply> reply = submit(method, target, form);
         store.run();
         if (!reply.isDone()) {
             throw new AssertionError("no answer to " + method + " " + target);

@@ -37,7 +37,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Implements the v3 store of the v2 API by calls to this member. Confined like those calls. */
 public final class MemberV3Store implements V3Store {
@@ -216,6 +218,11 @@ public final class MemberV3Store implements V3Store {
             return CompletableFuture.failedFuture(
                     new V3Failure(V3Failure.Kind.OTHER, EtcdError.TOO_MANY_REQUESTS.message()));
         }
+    }
+
+    @Override
+    public CompletionStage<?> awaitAtMost(CompletableFuture<@Nullable Void> event, long nanos) {
+        return event.completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS).thenRunAsync(() -> {}, callbacks);
     }
 
     private <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {

@@ -1,0 +1,180 @@
+package dev.cairn.v2;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.proto.TxnOps;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
+import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of one write in the queue of its path. The leader learns of each commit first, so without a queue its
+ * clients would win nearly every conflict, and those of the followers would time out.
+ *
+ * <p>A write that waits stores its ticket as a leased key, and no write commits while its path has an earlier ticket.
+ * Tickets only decide the order: a write is correct by its own conditions, even if its ticket is lost or ignored.
+ * Confined to the callbacks of the store.
+ */
+final class WriteTicket {
+    /** The ticket of a crashed member delays other writes for this long. A write that waits longer replaces its own. */
+    private static final long TTL_SECONDS = 2;
+
+    private static final CompletionStage<@Nullable Void> DONE = CompletableFuture.completedStage(null);
+
+    private final V3Store v3;
+    private final Clocks clocks;
+    private final String path;
+    private final long deadline;
+    private long number = Long.MAX_VALUE;
+    private long lease;
+    private long expiry;
+
+    /** @param deadline the monotonic time at which the write stops waiting */
+    WriteTicket(V3Store v3, Clocks clocks, String path, long deadline) {
+        this.v3 = v3;
+        this.clocks = clocks;
+        this.path = path;
+        this.deadline = deadline;
+    }
+
+    /** Records a read of the write. The revision of its first read is its place in the queue. */
+    void observe(long revision) {
+        number = Math.min(number, revision);
+    }
+
+    boolean isHeld() {
+        return lease != 0;
+    }
+
+    /** Makes the transaction yield to earlier tickets, and pass the turn on if it succeeds. */
+    TxnRequest guard(TxnRequest write) {
+        TxnRequest.Builder txn = write.toBuilder()
+                .addCompare(TxnOps.empty(Layout.ticketsBegin(path), key()))
+                .addFailure(TxnOps.range(earlierTicket().build()));
+        if (isHeld()) {
+            txn.addSuccess(TxnOps.delete(key()));
+        }
+        return txn.build();
+    }
+
+    /** Whether a {@linkplain #guard guarded} transaction that has failed found an earlier ticket. */
+    static boolean hasYielded(TxnResponse failed) {
+        int last = failed.getResponsesCount() - 1;
+        return failed.getResponses(last).getResponseRange().getKvsCount() > 0;
+    }
+
+    /**
+     * Completes when the path has no earlier ticket, or at the deadline. It also completes if a call to the store fails:
+     * a quota that has no room for the ticket may still have room for the write.
+     */
+    CompletionStage<@Nullable Void> awaitTurn() {
+        return advance().exceptionallyCompose(thrown -> {
+            // This rethrows anything but a failure of the store.
+            V3Failure unused = V3Failure.of(thrown);
+            release();
+            return DONE;
+        });
+    }
+
+    /** Leaves the queue. Idempotent. */
+    void release() {
+        if (isHeld()) {
+            v3.revoke(lease);
+            lease = 0;
+        }
+    }
+
+    private CompletionStage<@Nullable Void> advance() {
+        if (nanosUntil(deadline) <= 0) {
+            return DONE;
+        }
+        if (!isHeld() || nanosUntil(expiry) <= 0) {
+            return store().thenCompose(stored -> awaitPredecessor());
+        }
+        return awaitPredecessor();
+    }
+
+    private CompletionStage<TxnResponse> store() {
+        return v3.grant(LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build())
+                .thenCompose(granted -> {
+                    release();
+                    lease = granted.getID();
+                    expiry = clocks.monotonicNanos() + TimeUnit.SECONDS.toNanos(TTL_SECONDS);
+                    return v3.txn(TxnRequest.newBuilder()
+                            .addSuccess(TxnOps.put(key(), ByteString.EMPTY, lease))
+                            .build());
+                });
+    }
+
+    /** Watches only the ticket directly before this one, so that a commit wakes a single write. */
+    private CompletionStage<@Nullable Void> awaitPredecessor() {
+        RangeRequest predecessor = earlierTicket()
+                .setSortOrder(RangeRequest.SortOrder.DESCEND)
+                .setSerializable(true)
+                .build();
+        return v3.range(predecessor).thenCompose(found -> {
+            if (found.getKvsCount() == 0) {
+                return DONE;
+            }
+            Deletion deletion =
+                    new Deletion(found.getKvs(0).getKey(), found.getHeader().getRevision());
+            return v3.awaitAtMost(deletion.seen, Math.min(nanosUntil(expiry), nanosUntil(deadline)))
+                    .thenCompose(woken -> {
+                        deletion.watch.cancel();
+                        return advance();
+                    });
+        });
+    }
+
+    private RangeRequest.Builder earlierTicket() {
+        return RangeRequest.newBuilder()
+                .setKey(Layout.ticketsBegin(path))
+                .setRangeEnd(key())
+                .setLimit(1);
+    }
+
+    private ByteString key() {
+        return Layout.ticket(path, number, lease);
+    }
+
+    private long nanosUntil(long time) {
+        return time - clocks.monotonicNanos();
+    }
+
+    /** Watches for the deletion of another ticket. */
+    private final class Deletion implements V3Store.WatchListener {
+        private final CompletableFuture<@Nullable Void> seen = new CompletableFuture<>();
+        private final V3Store.Watch watch;
+
+        Deletion(ByteString key, long afterRevision) {
+            watch = v3.watch(
+                    WatchCreateRequest.newBuilder()
+                            .setKey(key)
+                            .setStartRevision(afterRevision + 1)
+                            .build(),
+                    this);
+            watch.next();
+        }
+
+        @Override
+        public void onResponse(WatchResponse response) {
+            // A compaction may have removed the event.
+            if (response.getEventsCount() > 0 || response.getCompactRevision() != 0) {
+                seen.complete(null);
+            } else {
+                watch.next();
+            }
+        }
+
+        @Override
+        public void onClosed() {
+            // The time limit ends the wait. Ending it now would repeat a refused watch without a pause.
+        }
+    }
+}
