@@ -12,7 +12,7 @@ import java.util.Locale;
  *   facts/a/b           what v3 does not store for the file: creation index (if a set replaced the file), expiration
  *   facts/a/            the same for the directory /a
  *   expiring/TIME/a     a directory that expires at TIME, in nanoseconds; finds it after its lease deleted the marker
- *   tickets/a/b//N-L    a write to /a/b that waits for its turn, with its number and its lease
+ *   tickets/a//TIME-ID  a write to /a that arrived at TIME and waits for its turn, with the ID of the ticket's lease
  *   action              describes the last write; its value at each revision is the source of that revision's event
  * </pre>
  *
@@ -56,14 +56,9 @@ public final class Layout {
         return ByteString.copyFromUtf8(FACTS + path + "0");
     }
 
-    /** The start of the range of a path's tickets. No path has two slashes in a row, so the ranges do not overlap. */
-    static ByteString ticketsBegin(String path) {
-        return ByteString.copyFromUtf8(TICKETS + path + "//");
-    }
-
-    static ByteString ticket(String path, long number, long lease) {
-        return ticketsBegin(path)
-                .concat(ByteString.copyFromUtf8(String.format(Locale.ROOT, "%020d-%016x", number, lease)));
+    /** No path has two slashes in a row, so the tickets of one path are adjacent, in the order of their arrival. */
+    static ByteString ticket(String path, long arrivalNanos, long lease) {
+        return ByteString.copyFromUtf8(TICKETS + path + "//" + time(arrivalNanos) + "-" + Long.toHexString(lease));
     }
 
     /** The start of the range of entries for expiring directories. */

@@ -64,7 +64,6 @@ final class WriteRequest {
     }
 
     private CompletionStage<Reply> found(LookupResult found) {
-        ticket.observe(found.revision());
         Node node = found.node();
         boolean occupiedMatters = request.method().equals("DELETE")
                 && request.dir()

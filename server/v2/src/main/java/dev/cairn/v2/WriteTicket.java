@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * clients would win nearly every conflict, and those of the followers would time out.
  *
  * <p>A write that waits stores its ticket as a leased key, and no write commits while its path has an earlier ticket.
- * Tickets only decide the order: a write is correct by its own conditions, even if its ticket is lost or ignored.
+ * Tickets only decide the order: a write is correct by its own conditions, even if its ticket is lost or ignored, or the clocks of the members differ.
  * Confined to the callbacks of the store.
  */
 final class WriteTicket {
@@ -31,7 +31,7 @@ final class WriteTicket {
     private final Clocks clocks;
     private final String path;
     private final long deadline;
-    private long number = Long.MAX_VALUE;
+    private final long arrival;
     private long lease;
     private long expiry;
 
@@ -41,11 +41,7 @@ final class WriteTicket {
         this.clocks = clocks;
         this.path = path;
         this.deadline = deadline;
-    }
-
-    /** Records a read of the write. The revision of its first read is its place in the queue. */
-    void observe(long revision) {
-        number = Math.min(number, revision);
+        arrival = clocks.wallNanos();
     }
 
     boolean isHeld() {
@@ -55,7 +51,7 @@ final class WriteTicket {
     /** Makes the transaction yield to earlier tickets, and pass the turn on if it succeeds. */
     TxnRequest guard(TxnRequest write) {
         TxnRequest.Builder txn = write.toBuilder()
-                .addCompare(TxnOps.empty(Layout.ticketsBegin(path), key()))
+                .addCompare(TxnOps.empty(oldestKey(), key()))
                 .addFailure(TxnOps.range(earlierTicket().build()));
         if (isHeld()) {
             txn.addSuccess(TxnOps.delete(key()));
@@ -133,14 +129,19 @@ final class WriteTicket {
     }
 
     private RangeRequest.Builder earlierTicket() {
-        return RangeRequest.newBuilder()
-                .setKey(Layout.ticketsBegin(path))
-                .setRangeEnd(key())
-                .setLimit(1);
+        return RangeRequest.newBuilder().setKey(oldestKey()).setRangeEnd(key()).setLimit(1);
+    }
+
+    /**
+     * Writes with older tickets have timed out. Without this bound, each write would scan all deleted tickets since the
+     * last compaction, and a ticket that was copied without its lease would block its path for ever.
+     */
+    private ByteString oldestKey() {
+        return Layout.ticket(path, arrival - WriteRequest.LIMIT_NANOS, 0);
     }
 
     private ByteString key() {
-        return Layout.ticket(path, number, lease);
+        return Layout.ticket(path, arrival, lease);
     }
 
     private long nanosUntil(long time) {

@@ -2,6 +2,7 @@ package dev.cairn.v2;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.time.Duration;
@@ -15,10 +16,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Goal: all concurrent writes to one path get their turn, and their queue leaves nothing behind. */
 class ContentionTest {
-    /** The ticket of a write to /a on another member, which came before all writes of a test. */
-    private static final String EARLIER = Layout.ticket("/a", 0, 1).toStringUtf8();
-
     private final Session v2 = new Session();
+
+    /** The ticket of a write to /a on another member, which came before all writes of a test. */
+    private final ByteString earlier = Layout.ticket("/a", v2.wallNanos() - 1, 1);
 
     @AfterEach
     void assertNothingIsLeft() {
@@ -53,7 +54,7 @@ class ContentionTest {
 
     @Test
     void shouldWaitOnlyForTicketsOfTheSamePath() {
-        v2.store.put(EARLIER, "");
+        storeEarlierTicket();
         CompletableFuture<String> write = queue("value=1");
 
         assertThat(v2.put("/a0", "value=1")).startsWith("201");
@@ -65,7 +66,7 @@ class ContentionTest {
 
     @Test
     void shouldKeepItsPlaceAfterItsTicketHasExpired() {
-        v2.store.put(EARLIER, "");
+        storeEarlierTicket();
         CompletableFuture<String> first = queue("value=first");
         long lease = v2.store.leases().iterator().next();
         v2.passSeconds(1);
@@ -81,7 +82,7 @@ class ContentionTest {
 
     @Test
     void shouldPassTheTurnOnWhenItIsRefused() {
-        v2.store.put(EARLIER, "");
+        storeEarlierTicket();
         List<CompletableFuture<String>> writes =
                 List.of(queue("value=1"), queue("value=2&prevExist=false"), queue("value=3"));
         removeEarlierTicket();
@@ -91,7 +92,7 @@ class ContentionTest {
 
     @Test
     void shouldStopWaitingAtTheRequestTimeout() {
-        v2.store.put(EARLIER, "");
+        storeEarlierTicket();
         CompletableFuture<String> write = queue("value=1&ttl=100");
         for (int second = 0; second < 7; second++) {
             assertThat(write).isNotDone();
@@ -105,8 +106,17 @@ class ContentionTest {
     }
 
     @Test
+    void shouldIgnoreTicketsThatAreOlderThanTheRequestTimeout() {
+        storeEarlierTicket();
+        v2.passSeconds(7);
+
+        assertThat(v2.put("/a", "value=1")).startsWith("201");
+        removeEarlierTicket();
+    }
+
+    @Test
     void shouldWriteAlthoughAQuotaRefusesItsTicket() {
-        v2.store.put(EARLIER, "");
+        storeEarlierTicket();
         // The first transaction yields, and the second would store the ticket.
         v2.store.beforeNextWrite(() -> {});
         v2.store.beforeNextWrite(() -> {
@@ -126,10 +136,12 @@ class ContentionTest {
         return write;
     }
 
+    private void storeEarlierTicket() {
+        v2.store.put(earlier.toStringUtf8(), "");
+    }
+
     private void removeEarlierTicket() {
-        v2.store.txn(TxnRequest.newBuilder()
-                .addSuccess(TxnOps.delete(Layout.ticket("/a", 0, 1)))
-                .build());
+        v2.store.txn(TxnRequest.newBuilder().addSuccess(TxnOps.delete(earlier)).build());
         v2.store.run();
     }
 
