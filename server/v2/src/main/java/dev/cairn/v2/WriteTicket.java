@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * clients would win nearly every conflict, and those of the followers would time out.
  *
  * <p>A write that waits stores its ticket as a leased key, and no write commits while its path has an earlier ticket.
- * Tickets only decide the order: a write is correct by its own conditions, even if its ticket is lost or ignored, or the clocks of the members differ.
- * Confined to the callbacks of the store.
+ * Tickets only decide the order: a write is correct by its own conditions, even if its ticket is lost or ignored, or
+ * the clocks of the members differ. Confined to the callbacks of the store.
  */
 final class WriteTicket {
     /** The ticket of a crashed member delays other writes for this long. A write that waits longer replaces its own. */
@@ -66,8 +66,8 @@ final class WriteTicket {
     }
 
     /**
-     * Completes when the path has no earlier ticket, or at the deadline. It also completes if a call to the store fails:
-     * a quota that has no room for the ticket may still have room for the write.
+     * Completes when the path has no earlier ticket, or at the deadline. It also completes if a call to the store
+     * fails: a quota that has no room for the ticket may still have room for the write.
      */
     CompletionStage<@Nullable Void> awaitTurn() {
         return advance().exceptionallyCompose(thrown -> {
