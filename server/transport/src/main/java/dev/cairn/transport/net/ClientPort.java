@@ -71,7 +71,6 @@ public final class ClientPort {
     private final ServingGate gate = new ServingGate();
     private final ServingGate metricsGate = new ServingGate();
     private final List<GrpcListener> servers = new ArrayList<>();
-    private final List<ServedMethods> registries = new ArrayList<>();
     private final HttpListeners http;
     private final HttpListeners metrics;
     private final List<Path> socketFiles = new ArrayList<>();
@@ -84,7 +83,16 @@ public final class ClientPort {
     private final RequestMemory memory;
     private final ResponseBacklog backlog;
 
-    private ClientPort(ServerConfig config, EventLoops loops, Duration firstBytesLimit, @Nullable ServerTls tls) {
+    /** Null if the port has only metrics URLs. */
+    private final @Nullable ServedMethods methods;
+
+    private ClientPort(
+            ServerConfig config,
+            EventLoops loops,
+            Duration firstBytesLimit,
+            @Nullable ServerTls tls,
+            @Nullable ServedMethods methods) {
+        this.methods = methods;
         this.tls = tls;
         this.config = config;
         this.loops = loops;
@@ -132,12 +140,14 @@ public final class ClientPort {
 
     static ClientPort bind(ServerConfig config, EventLoops loops, Supplier<Content> content, Duration firstBytesLimit)
             throws IOException {
-        ClientPort port = new ClientPort(config, loops, firstBytesLimit, ClientTls.of(config));
+        ServedMethods methods = new ServedMethods(content, loops.decoders());
+        ClientPort port = new ClientPort(config, loops, firstBytesLimit, ClientTls.of(config), methods);
         try {
             boolean httpApart = !config.listenClientHttpUrls().isEmpty();
             for (List<EtcdUrl> urls : byAddress(config.listenClientUrls())) {
                 port.bindGrpc(
                         urls,
+                        methods,
                         content,
                         httpApart ? null : new LazyHandler(() -> content.get().http()));
             }
@@ -159,7 +169,7 @@ public final class ClientPort {
 
     /** Like {@link #bind}, but only the metrics URLs. */
     public static ClientPort bindMetrics(ServerConfig config, EventLoops loops, HttpHandler pages) throws IOException {
-        ClientPort port = new ClientPort(config, loops, FIRST_BYTES_LIMIT, ClientTls.of(config));
+        ClientPort port = new ClientPort(config, loops, FIRST_BYTES_LIMIT, ClientTls.of(config), null);
         try {
             port.bindMetrics(pages);
             return port;
@@ -200,7 +210,9 @@ public final class ClientPort {
      */
     public void serveMetrics() {
         metricsGate.open();
-        registries.forEach(ServedMethods::prepare);
+        if (methods != null) {
+            methods.prepare();
+        }
     }
 
     /** The budget of the connections, their streams and their requests. */
@@ -228,7 +240,8 @@ public final class ClientPort {
      * With TLS, HTTP/2 carries calls and pages on one connection. Without TLS it carries only calls, as in etcd, and
      * pages are served over HTTP/1.
      */
-    private void bindGrpc(List<EtcdUrl> urls, Supplier<Content> content, @Nullable HttpHandler http)
+    private void bindGrpc(
+            List<EtcdUrl> urls, ServedMethods methods, Supplier<Content> content, @Nullable HttpHandler http)
             throws IOException {
         EtcdUrl url = urls.get(0);
         boolean secure = urls.stream().anyMatch(EtcdUrl::tls);
@@ -248,7 +261,6 @@ public final class ClientPort {
                 firstBytesLimit,
                 READING_TURN,
                 config.heapBytes());
-        ServedMethods methods = new ServedMethods(content, loops.decoders());
         ServerStreamTracer.Factory tracers = new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
@@ -270,7 +282,6 @@ public final class ClientPort {
                         options,
                         http == null || !secure ? null : new Http2RequestHandler(http, bodyBytesMax));
         servers.add(listener);
-        registries.add(methods);
         urls.forEach(each -> bound(each, listener.address()));
     }
 
