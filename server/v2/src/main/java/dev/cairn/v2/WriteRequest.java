@@ -43,7 +43,7 @@ final class WriteRequest {
         this.clocks = clocks;
         nowNanos = clocks.wallNanos();
         deadline = clocks.monotonicNanos() + LIMIT_NANOS;
-        ticket = new WriteTicket(v3, clocks, request.path(), deadline);
+        ticket = new WriteTicket(v3, clocks, request.path(), nowNanos, deadline);
         Long ttl = request.ttl();
         // Overflow wraps around, as in etcd.
         expiration = ttl == null ? 0 : nowNanos + ttl * TimeUnit.SECONDS.toNanos(1);

@@ -19,12 +19,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A write that waits stores its ticket as a leased key, and no write commits while its path has an earlier ticket.
  * Tickets only decide the order: a write is correct by its own conditions, even if its ticket is lost or ignored, or
- * the clocks of the members differ. Confined to the callbacks of the store.
+ * the clocks of the members differ.
+ *
+ * <p>A waiting write replaces its ticket at a fixed interval. From then on, it ignores the tickets that were stored
+ * before its previous one, because their owners should have replaced them too. For example, a write stores its ticket
+ * at revision 20 and replaces it at 30; a ticket that still has revision 15 is abandoned. The lease alone would not
+ * bound that wait, since a long election timeout or a new leader extends it.
+ *
+ * <p>Confined to the callbacks of the store.
  */
 final class WriteTicket {
-    /** The ticket of a crashed member delays other writes for this long. A write that waits longer replaces its own. */
+    /** The time to live that a ticket asks for, and the interval at which its owner replaces it. */
     private static final long TTL_SECONDS = 2;
 
+    private static final long ALL_REVISIONS = Long.MAX_VALUE - 1;
     private static final CompletionStage<@Nullable Void> DONE = CompletableFuture.completedStage(null);
 
     private final V3Store v3;
@@ -34,14 +42,21 @@ final class WriteTicket {
     private final long arrival;
     private long lease;
     private long expiry;
+    private long storedRevision;
 
-    /** @param deadline the monotonic time at which the write stops waiting */
-    WriteTicket(V3Store v3, Clocks clocks, String path, long deadline) {
+    /** The write does not yield to tickets that were stored at or before this revision. */
+    private long ignoredRevision;
+
+    /**
+     * @param arrival the time on the wall clock at which the write arrived
+     * @param deadline the monotonic time at which the write stops waiting
+     */
+    WriteTicket(V3Store v3, Clocks clocks, String path, long arrival, long deadline) {
         this.v3 = v3;
         this.clocks = clocks;
         this.path = path;
         this.deadline = deadline;
-        arrival = clocks.wallNanos();
+        this.arrival = arrival;
     }
 
     boolean isHeld() {
@@ -50,9 +65,10 @@ final class WriteTicket {
 
     /** Makes the transaction yield to earlier tickets, and pass the turn on if it succeeds. */
     TxnRequest guard(TxnRequest write) {
+        RangeRequest earlier = earlierTicket().build();
         TxnRequest.Builder txn = write.toBuilder()
-                .addCompare(TxnOps.empty(oldestKey(), key()))
-                .addFailure(TxnOps.range(earlierTicket().build()));
+                .addCompare(TxnOps.unchangedSince(earlier.getKey(), earlier.getRangeEnd(), ignoredRevision))
+                .addFailure(TxnOps.range(earlier));
         if (isHeld()) {
             txn.addSuccess(TxnOps.delete(key()));
         }
@@ -66,14 +82,15 @@ final class WriteTicket {
     }
 
     /**
-     * Completes when the path has no earlier ticket, or at the deadline. It also completes if a call to the store
-     * fails: a quota that has no room for the ticket may still have room for the write.
+     * Completes when the path has no earlier ticket, or at the deadline. If a call to the store fails, the write goes
+     * ahead out of turn: a quota that has no room for the ticket may still have room for the write.
      */
     CompletionStage<@Nullable Void> awaitTurn() {
         return advance().exceptionallyCompose(thrown -> {
             // This rethrows anything but a failure of the store.
             V3Failure unused = V3Failure.of(thrown);
             release();
+            ignoredRevision = ALL_REVISIONS;
             return DONE;
         });
     }
@@ -96,7 +113,8 @@ final class WriteTicket {
         return awaitPredecessor();
     }
 
-    private CompletionStage<TxnResponse> store() {
+    private CompletionStage<Void> store() {
+        ignoredRevision = isHeld() ? storedRevision : 0;
         return v3.grant(LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build())
                 .thenCompose(granted -> {
                     release();
@@ -105,7 +123,8 @@ final class WriteTicket {
                     return v3.txn(TxnRequest.newBuilder()
                             .addSuccess(TxnOps.put(key(), ByteString.EMPTY, lease))
                             .build());
-                });
+                })
+                .thenAccept(stored -> storedRevision = stored.getHeader().getRevision());
     }
 
     /** Watches only the ticket directly before this one, so that a commit wakes a single write. */
@@ -129,12 +148,16 @@ final class WriteTicket {
     }
 
     private RangeRequest.Builder earlierTicket() {
-        return RangeRequest.newBuilder().setKey(oldestKey()).setRangeEnd(key()).setLimit(1);
+        return RangeRequest.newBuilder()
+                .setKey(oldestKey())
+                .setRangeEnd(key())
+                .setMinModRevision(ignoredRevision + 1)
+                .setLimit(1);
     }
 
     /**
      * Writes with older tickets have timed out. Without this bound, each write would scan all deleted tickets since the
-     * last compaction, and a ticket that was copied without its lease would block its path for ever.
+     * last compaction, and a ticket that was copied without its lease would delay its path for ever.
      */
     private ByteString oldestKey() {
         return Layout.ticket(path, arrival - WriteRequest.LIMIT_NANOS, 0);

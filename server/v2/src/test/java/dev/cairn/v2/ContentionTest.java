@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,7 @@ class ContentionTest {
         long lease = v2.store.leases().iterator().next();
         v2.passSeconds(1);
         CompletableFuture<String> second = queue("value=second");
+        storeEarlierTicket();
         v2.passSeconds(1);
         v2.store.end(lease);
         v2.store.run();
@@ -96,6 +98,8 @@ class ContentionTest {
         CompletableFuture<String> write = queue("value=1&ttl=100");
         for (int second = 0; second < 7; second++) {
             assertThat(write).isNotDone();
+            // The owner of the earlier ticket is alive, so it keeps replacing it.
+            storeEarlierTicket();
             v2.passSeconds(1);
             v2.store.run();
         }
@@ -103,6 +107,21 @@ class ContentionTest {
         assertThat(write.getNow("")).startsWith("500").contains("request timed out");
         removeEarlierTicket();
         assertThat(v2.get("/a")).startsWith("404");
+    }
+
+    /** A long election timeout or a new leader keeps the leases of a crashed member beyond the request timeout. */
+    @Test
+    void shouldPassAllAbandonedTicketsAtOnceAndInOrder() {
+        List<ByteString> abandoned = LongStream.rangeClosed(1, 10)
+                .mapToObj(lease -> Layout.ticket("/a", v2.wallNanos() - lease, lease))
+                .toList();
+        abandoned.forEach(ticket -> v2.store.put(ticket.toStringUtf8(), ""));
+        List<CompletableFuture<String>> writes = List.of(queue("value=1"), queue("value=2"));
+        v2.passSeconds(2);
+        v2.store.run();
+
+        assertThat(writes).map(write -> write.getNow("none").substring(0, 3)).containsExactly("201", "200");
+        abandoned.forEach(this::remove);
     }
 
     @Test
@@ -120,11 +139,11 @@ class ContentionTest {
         // The first transaction yields, and the second would store the ticket.
         v2.store.beforeNextWrite(() -> {});
         v2.store.beforeNextWrite(() -> {
-            removeEarlierTicket();
             throw new V3Failure(V3Failure.Kind.QUOTA_EXCEEDED, "no room");
         });
 
         assertThat(v2.put("/a", "value=1")).startsWith("201");
+        removeEarlierTicket();
     }
 
     /** Starts a write to /a, which must take a ticket. */
@@ -141,7 +160,11 @@ class ContentionTest {
     }
 
     private void removeEarlierTicket() {
-        v2.store.txn(TxnRequest.newBuilder().addSuccess(TxnOps.delete(earlier)).build());
+        remove(earlier);
+    }
+
+    private void remove(ByteString ticket) {
+        v2.store.txn(TxnRequest.newBuilder().addSuccess(TxnOps.delete(ticket)).build());
         v2.store.run();
     }
 

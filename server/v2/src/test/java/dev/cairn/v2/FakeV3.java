@@ -317,7 +317,8 @@ final class FakeV3 implements V3Store {
         RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(header());
         boolean descending = request.getSortOrder() == RangeRequest.SortOrder.DESCEND;
         for (KeyValue kv : (descending ? state.descendingMap() : state).values()) {
-            if (isIn(kv.getKey(), request.getKey(), request.getRangeEnd())) {
+            if (isIn(kv.getKey(), request.getKey(), request.getRangeEnd())
+                    && kv.getModRevision() >= request.getMinModRevision()) {
                 if (request.getLimit() != 0 && response.getKvsCount() == request.getLimit()) {
                     return response.setMore(true).build();
                 }
