@@ -32,7 +32,9 @@ final class WriteTicket {
     /** The time to live that a ticket asks for, and the interval at which its owner replaces it. */
     private static final long TTL_SECONDS = 2;
 
+    /** This bound is one below the maximum because the compare and the range filter both add one to it. */
     private static final long ALL_REVISIONS = Long.MAX_VALUE - 1;
+
     private static final CompletionStage<@Nullable Void> DONE = CompletableFuture.completedStage(null);
 
     private final V3Store v3;
