@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
+      <artifactId>cairn-runtime</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.cairn</groupId>
       <artifactId>cairn-mvcc</artifactId>
     </dependency>
     <dependency>

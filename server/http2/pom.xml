@@ -14,6 +14,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>dev.cairn</groupId>
+      <artifactId>cairn-runtime</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-api</artifactId>
     </dependency>

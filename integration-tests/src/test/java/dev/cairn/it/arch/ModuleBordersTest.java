@@ -63,7 +63,7 @@ class ModuleBordersTest {
             """;
 
     private static final List<String> SUPPORT =
-            List.of("threads", "gotext", "files", "json", "crypto", "jdk", "dns", "failpoint", "incident");
+            List.of("threads", "gotext", "files", "json", "crypto", "jdk", "dns", "failpoint", "incident", "memory");
     private static final Map<String, Set<String>> ALLOWED = allowed();
 
     static final JavaClasses CLASSES = new ClassFileImporter()
@@ -303,8 +303,8 @@ class ModuleBordersTest {
                 .that()
                 .resideInAPackage("dev.cairn.http2..")
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage("dev.cairn..").and(not(resideInAnyPackage("dev.cairn.http2.."))))
+                .dependOnClassesThat(resideInAnyPackage("dev.cairn..")
+                        .and(not(resideInAnyPackage("dev.cairn.http2..", "dev.cairn.memory.."))))
                 .because("grpc-java's may stand in its place")
                 .check(CLASSES);
     }

@@ -2,6 +2,7 @@ package dev.cairn.mvcc.store;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.DamagedStoreException;
@@ -122,6 +123,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     private final long overlayBytesMax;
     private final HistoryReader history;
     private final AppliedState appliedAtOpen;
+    private final MemoryPlan memory;
     private final ResponseMemory responseMemory;
     private final ResponseRetention.Factory retentionFactory;
 
@@ -149,6 +151,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         this.history = new HistoryReader(state, pins);
         this.leaseScan = LeaseKeyScan.none(state);
         this.appliedAtOpen = recovered.applied();
+        this.memory = MemoryPlan.ofHeap(options.heapBytes());
         this.responseMemory = ResponseMemory.ofHeap(options.heapBytes());
         this.retentionFactory = new ResponseRetention.Factory(state, pins, responseMemory);
         this.appliedIndex = recovered.applied().index();
@@ -967,5 +970,10 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /** The memory that all responses of this member share. */
     public ResponseMemory responseMemory() {
         return responseMemory;
+    }
+
+    /** The memory plan of the member that this store belongs to. */
+    public MemoryPlan memory() {
+        return memory;
     }
 }

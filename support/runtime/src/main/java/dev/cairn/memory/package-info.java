@@ -1,0 +1,8 @@
+/**
+ * The memory plan of a member or proxy: everything whose size clients decide is counted in one of its accounts. Read
+ * {@link dev.cairn.memory.MemoryUse} first, which is the table of the accounts. All classes are thread-safe.
+ */
+@NullMarked
+package dev.cairn.memory;
+
+import org.jspecify.annotations.NullMarked;
