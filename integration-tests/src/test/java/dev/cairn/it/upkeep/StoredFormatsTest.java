@@ -39,6 +39,7 @@ class StoredFormatsTest {
     private static final String BY_FOUNDING = "backups-by-founding";
     private static final String TIMELINES = "backups-with-timelines";
     private static final String LEASE_CHANGES = "backups-with-lease-changes";
+    private static final String EXEMPTING = "exempt-compaction-key";
     private static final String LEASE = "1234";
     private static final int DOCUMENTS = 100;
     private static final int LAST_REVISION = 144;
@@ -143,6 +144,22 @@ class StoredFormatsTest {
             assertThat(etcdutl("quota", "list", "-w", "json", "--endpoints=" + server.target()))
                     .containsPattern("(?i)margin_?bytes\\W+[1-9]")
                     .containsPattern("(?i)max_?history_?bytes\\W+5");
+        }
+    }
+
+    @Test
+    void shouldKeepTheExemptionOfTheCompactionKeyOfAnEarlierRelease() throws Exception {
+        try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory)) {
+            unpack(EXEMPTING, server.dataDirectory());
+            server.start();
+
+            assertContent(server);
+            for (int revision = 0; revision < 40; revision++) {
+                ctl(server, "put", "compact_rev_key", Long.toString(Long.MAX_VALUE - revision));
+            }
+            assertThat(Command.run(Command.etcdctl(server, "put", "compact_other", "x".repeat(2000)), LIMIT)
+                            .err())
+                    .contains("quota");
         }
     }
 
