@@ -22,7 +22,9 @@ public enum MemoryUse {
     /** The entries of the Raft log that are in memory. */
     LOG(14, 40),
     /** The store's overlay, and its buffered index. */
-    STORE(12, 35);
+    STORE(12, 35),
+    /** The responses that a proxy has cached. */
+    CACHE(0, 33);
 
     final int reservePercent;
     final int limitPercent;
