@@ -1,56 +1,115 @@
 package dev.cairn.memory;
 
+import dev.cairn.memory.MemoryUse.Lifetime;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
- * Divides a heap among the accounts that {@link MemoryUse} lists. What their reserves leave over is a pool, from which
- * all of them borrow. Thread-safe.
+ * Divides a heap among the accounts that {@link MemoryUse} lists. Thread-safe.
+ *
+ * <pre>
+ * | idle server | reserves of the accounts | pool, from which all accounts borrow | margin |
+ *               |--------------------------- planned ----------------------------|
+ * </pre>
+ *
+ * <p>The margin is for garbage, and for bytes that cannot be refused. Standing data takes at most the pool and its own
+ * small reserves. That is less than half of the heap, so it fits into the old generation.
+ *
+ * <p><b>Standing data goes first</b>, because a watcher or lease without room is refused, while work in flight only
+ * waits. A standing account may borrow some bytes that work in flight still holds. The pool is then overdrawn, so that
+ * work cannot borrow them again once it has released them.
  */
 public final class MemoryPlan {
+    /** The live objects of a server without clients. */
+    private static final long IDLE_BYTES = 9 << 20;
+
+    private static final int MARGIN_PERCENT = 15;
+
+    /** The part of the heap by which standing data may overdraw the pool. It must be less than the margin. */
+    private static final int OVERDRAFT_PERCENT = 10;
+
     private final long heapBytes;
+    private final Set<MemoryUse> absent;
     private final long poolBytes;
     private final MemoryAccount[] accounts = new MemoryAccount[MemoryUse.values().length];
 
-    private MemoryPlan(long heapBytes, Set<MemoryUse> absent) {
+    private MemoryPlan(long heapBytes, Set<MemoryUse> absent, ToLongFunction<MemoryUse> limits) {
         this.heapBytes = heapBytes;
-        // The rest is for the garbage collector, and for what does not grow with the load.
-        long planned = heapBytes / 4 * 3;
+        this.absent = absent;
+        long planned = Math.max(heapBytes / 2, heapBytes / 100 * (100 - MARGIN_PERCENT) - IDLE_BYTES);
+        ToLongFunction<MemoryUse> reserves = use -> absent.contains(use) ? 0 : planned / 100 * use.reservePercent;
         long reserved = 0;
         for (MemoryUse use : MemoryUse.values()) {
-            long reserve = absent.contains(use) ? 0 : planned / 100 * use.reservePercent;
-            accounts[use.ordinal()] = new MemoryAccount(this, reserve, planned / 100 * use.limitPercent);
-            reserved += reserve;
+            reserved += reserves.applyAsLong(use);
         }
         if (reserved > planned) {
             throw new IllegalStateException("the reserves take " + reserved + " of " + planned + " bytes");
         }
         this.poolBytes = planned - reserved;
+        for (MemoryUse use : MemoryUse.values()) {
+            long reserve = reserves.applyAsLong(use);
+            long limit = Math.min(limits.applyAsLong(use), reserve + poolBytes);
+            accounts[use.ordinal()] = new MemoryAccount(this, use.lifetime, Math.min(reserve, limit), limit);
+        }
     }
 
-    /** Creates a plan with empty accounts. */
+    /** Creates the plan for one start of a member, with empty accounts. */
     public static MemoryPlan ofHeap(long heapBytes) {
-        return new MemoryPlan(heapBytes, Set.of(MemoryUse.CACHE));
+        return without(Set.of(MemoryUse.CACHE), heapBytes);
     }
 
     /** Creates the plan of a proxy, which has a cache instead of a member's data. */
     public static MemoryPlan ofProxy(long heapBytes) {
-        return new MemoryPlan(heapBytes, Set.of(MemoryUse.LEASES, MemoryUse.USERS, MemoryUse.LOG, MemoryUse.STORE));
+        return without(
+                Set.of(MemoryUse.LEASES, MemoryUse.USERS, MemoryUse.LOG, MemoryUse.STORE, MemoryUse.COMPACTED), heapBytes);
+    }
+
+    private static MemoryPlan without(Set<MemoryUse> absent, long heapBytes) {
+        return new MemoryPlan(heapBytes, absent, use -> heapBytes / use.limitDivisor);
+    }
+
+    /** Creates a plan with empty accounts and one other limit, which simulations and tests can reach with little data. */
+    public MemoryPlan withLimit(MemoryUse changed, long bytes) {
+        return new MemoryPlan(heapBytes, absent, use -> use == changed ? bytes : account(use).limit());
     }
 
     public long heapBytes() {
         return heapBytes;
     }
 
+    /** The bytes that all accounts together can hold beyond their reserves. */
+    public long poolBytes() {
+        return poolBytes;
+    }
+
+    /** Whether this kind of process uses the account. */
+    public boolean has(MemoryUse use) {
+        return !absent.contains(use);
+    }
+
     public MemoryAccount account(MemoryUse use) {
         return accounts[use.ordinal()];
     }
 
-    /** What the accounts can still borrow. It is negative while bytes that could not be refused exceed the pool. */
-    long poolRoom() {
-        long room = poolBytes;
+    /** The part of the pool that the other accounts leave to this one now. */
+    long borrowableNow(MemoryAccount borrower) {
+        long inFlight = borrowedByOthers(borrower, Lifetime.IN_FLIGHT);
+        long overdraft = borrower.lifetime == Lifetime.STANDING ? heapBytes / 100 * OVERDRAFT_PERCENT : 0;
+        return Math.max(0, borrowableAtRest(borrower) - Math.max(0, inFlight - overdraft));
+    }
+
+    /** The part of the pool that the other accounts leave to this one when their work in flight has ended. */
+    long borrowableAtRest(MemoryAccount borrower) {
+        return Math.max(0, poolBytes - borrowedByOthers(borrower, Lifetime.STANDING));
+    }
+
+    private long borrowedByOthers(MemoryAccount borrower, Lifetime lifetime) {
+        long bytes = 0;
         for (MemoryAccount account : accounts) {
-            room -= account.borrowed();
+            if (account != borrower && account.lifetime == lifetime) {
+                bytes += Math.max(0, account.used() - account.reserve());
+            }
         }
-        return room;
+        return bytes;
     }
 }
