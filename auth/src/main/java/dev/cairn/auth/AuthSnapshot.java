@@ -39,6 +39,9 @@ public final class AuthSnapshot {
     private final Map<String, Role> roles;
     private final ConcurrentHashMap<String, Permissions> permissions = new ConcurrentHashMap<>();
 
+    /** Negative until it is first needed. The memory plan asks for it often. */
+    private volatile long knownHeapBytes = -1;
+
     AuthSnapshot(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
         this.enabled = enabled;
         this.revision = revision;
@@ -58,6 +61,15 @@ public final class AuthSnapshot {
 
     /** Estimates the heap that users and roles take. A name is held twice: as a key, and in its record. */
     public long heapBytes() {
+        long bytes = knownHeapBytes;
+        if (bytes < 0) {
+            bytes = sumHeapBytes();
+            knownHeapBytes = bytes;
+        }
+        return bytes;
+    }
+
+    private long sumHeapBytes() {
         long bytes = 0;
         for (User user : users.values()) {
             bytes += user.getSerializedSize() + user.getName().size() + OVERHEAD_BYTES * (1 + user.getRolesCount());

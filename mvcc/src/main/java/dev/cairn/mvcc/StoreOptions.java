@@ -1,5 +1,7 @@
 package dev.cairn.mvcc;
 
+import dev.cairn.memory.MemoryCap;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.TableRef;
@@ -16,11 +18,6 @@ import java.util.function.LongSupplier;
  * changes once it is returned.
  */
 public final class StoreOptions implements Cloneable {
-    private static final long INDEX_BYTES_MAX = 64L << 20;
-
-    /** The index takes at most {@code 1 / INDEX_HEAP_SHARE} of the heap. */
-    private static final int INDEX_HEAP_SHARE = 32;
-
     private final Backend.Factory backend;
     private long flushIntervalNanos = Duration.ofMillis(100).toNanos();
     private long smallFlushIntervalNanos;
@@ -28,8 +25,8 @@ public final class StoreOptions implements Cloneable {
     private long overlayBytesMax = 64L << 20;
     private int compactionBatchMax = 1_000;
     private long compactionPauseNanos = Duration.ofMillis(10).toNanos();
-    private long heapBytes = Runtime.getRuntime().maxMemory();
-    private long indexBytesMax = indexBytesOf(heapBytes);
+    private MemoryPlan memory = MemoryPlan.ofHeap(Runtime.getRuntime().maxMemory());
+    private long indexBytesMax = MemoryCap.INDEX.of(memory.heapBytes());
     private Consumer<Throwable> onFailure = failure -> {};
     private StoreMeter meter = StoreMeter.NONE;
     private boolean compresses = true;
@@ -95,15 +92,15 @@ public final class StoreOptions implements Cloneable {
         return new StoreOptions(backend);
     }
 
-    private static long indexBytesOf(long heapBytes) {
-        return Math.min(INDEX_BYTES_MAX, heapBytes / INDEX_HEAP_SHARE);
+    /** Gives the store a memory plan of its own, for a heap of this size. */
+    public StoreOptions withHeapBytes(long bytes) {
+        return withMemory(MemoryPlan.ofHeap(bytes)).withIndexBytesMax(MemoryCap.INDEX.of(bytes));
     }
 
-    /** Sets the heap, and the index's share of it. */
-    public StoreOptions withHeapBytes(long bytes) {
+    /** Lets the store share the memory plan of its member. */
+    public StoreOptions withMemory(MemoryPlan plan) {
         StoreOptions copy = copy();
-        copy.heapBytes = bytes;
-        copy.indexBytesMax = indexBytesOf(bytes);
+        copy.memory = plan;
         return copy;
     }
 
@@ -213,9 +210,8 @@ public final class StoreOptions implements Cloneable {
         return compactionPauseNanos;
     }
 
-    /** The heap of which responses and loading take a share. */
-    public long heapBytes() {
-        return heapBytes;
+    public MemoryPlan memory() {
+return memory;
     }
 
     /** The memory for changes of the key index; see {@code BufferedIndex}. */

@@ -27,7 +27,7 @@
  *
  * <p><b>Threads.</b> The apply loop is the only writer of the overlay. The holder of the flusher's lock is the only
  * writer of the backend. Reads run on any thread and never wait for either. The values in this package are immutable;
- * each interface names the threads that call it. {@link dev.cairn.mvcc.ResponseMemory} is thread-safe.
+ * each interface names the threads that call it.
  *
  * <p>The module does not depend on Raft or on RPCs.
  */

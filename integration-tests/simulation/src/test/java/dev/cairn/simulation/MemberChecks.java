@@ -173,7 +173,7 @@ final class MemberChecks {
         StateModel.inspect(machine, machine.storage().copyOfStore());
         if (lessor.heapBytes() != 0
                 || lessor.revocationBytes() != 0
-                || store.responseMemory().bytesTaken() != 0) {
+                || store.responseMemory().used() != 0) {
             throw new AssertionError("bounds: " + machine + " counts memory for leases or responses that have ended");
         }
     }

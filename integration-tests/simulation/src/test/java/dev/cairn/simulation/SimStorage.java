@@ -1,5 +1,7 @@
 package dev.cairn.simulation;
 
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
 import dev.cairn.member.RecoveredState;
@@ -253,7 +255,7 @@ final class SimStorage {
                 .withSegmentBytes(segmentBytes)
                 .withBufferBytes((int) drawn.draw("bufferBytes", 1 << 16));
         Recovery recovery =
-                new Recovery(config, limits, paths, store(paths.lmdb()), this::store, log, SnapListener.NONE);
+                new Recovery(config, limits, paths, store(paths.lmdb()).withMemory(drawMemory(config)), this::store, log, SnapListener.NONE);
         if (hasLog() && !logMounted) {
             throw DamagedMemberException.incomplete("a store, but no write-ahead log");
         }
@@ -275,6 +277,13 @@ final class SimStorage {
                 this::store,
                 Runnable::run,
                 ReceivedStores.Listener.NONE);
+    }
+
+    private MemoryPlan drawMemory(ServerConfig config) {
+        MemoryPlan usual = MemoryPlan.ofHeap(config.heapBytes());
+        long leaseBytes = drawn.draw("leaseBytesMax", usual.account(MemoryUse.LEASES).limit());
+        long userBytes = drawn.draw("authBytesMax", usual.account(MemoryUse.USERS).limit());
+        return usual.withLimit(MemoryUse.LEASES, leaseBytes).withLimit(MemoryUse.USERS, userBytes);
     }
 
     /** Each opening draws other limits, since no stored data may depend on them. */

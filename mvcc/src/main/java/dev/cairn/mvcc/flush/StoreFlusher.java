@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.flush;
 
+import dev.cairn.memory.MemoryUse;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -264,9 +265,9 @@ public final class StoreFlusher implements Flusher {
         }
     }
 
-    /** Flushes if the overlay exceeds its limit. Called on the apply loop between two entries. */
+    /** Flushes if the overlay exceeds its limit or its account. Called on the apply loop between two entries. */
     public void flushIfFull() {
-        if (state.overlay().view().bytes() > options.overlayBytesMax()) {
+        if (state.overlay().view().bytes() > options.overlayBytesMax() || options.memory().account(MemoryUse.STORE).isOverdrawn()) {
             flush();
         }
     }

@@ -1,10 +1,10 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.mvcc.ResponseShare;
 import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.KvException.Reason;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
 import dev.cairn.mvcc.format.RevisionRecord;
@@ -31,7 +31,7 @@ final class DeferredKeyValues extends DeferredRange {
     private final StoreState state;
     private final CompactionPins.Pin pin;
     private final byte tag;
-    private final ResponseMemory.Share memory;
+    private final ResponseShare memory;
     private final RevisionList revisions = new RevisionList();
     private final RevisionList.Cursor left = revisions.cursor();
     private final Tally expected = new Tally();
@@ -64,7 +64,7 @@ final class DeferredKeyValues extends DeferredRange {
      * @param field the number of the response field that holds the key-values; below 16, so that the tag is one byte
      * @param memory the share for the list of revisions
      */
-    DeferredKeyValues(StoreState state, CompactionPins.Pin pin, int field, ResponseMemory.Share memory) {
+    DeferredKeyValues(StoreState state, CompactionPins.Pin pin, int field, ResponseShare memory) {
         this.state = state;
         this.pin = pin;
         this.tag = (byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);

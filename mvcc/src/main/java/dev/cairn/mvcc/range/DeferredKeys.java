@@ -1,9 +1,9 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.mvcc.ResponseShare;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.format.Varint;
 import dev.cairn.mvcc.view.RangeCursor;
@@ -38,9 +38,9 @@ final class DeferredKeys extends DeferredRange {
     private int end;
     private int keyValues;
     private long encodedBytes;
-    private final ResponseMemory.Share memory;
+    private final ResponseShare memory;
 
-    DeferredKeys(ResponseMemory.Share memory) {
+    DeferredKeys(ResponseShare memory) {
         this.memory = memory;
     }
 

@@ -1,9 +1,9 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.mvcc.ResponseShare;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.mvcc.view.ReadView;
@@ -104,7 +104,7 @@ public final class RangeQuery {
             long headerRevision,
             ResponseRetention retention)
             throws KvException {
-        try (ResponseMemory.Share workspace = retention.workspace()) {
+        try (ResponseShare workspace = retention.workspace()) {
             SortedKeys sorted = new SortedKeys(view, target, order, sortsFirstOnly ? 0 : limit, workspace);
             long count = 0;
             long passed = 0;
@@ -152,7 +152,7 @@ public final class RangeQuery {
         if (target == SortTarget.KEY) {
             return inKeyOrder(cursor, keysMax, main, headerRevision, retention);
         }
-        try (ResponseMemory.Share workspace = retention.workspace()) {
+        try (ResponseShare workspace = retention.workspace()) {
             SortedKeys sorted = new SortedKeys(view, target, order, 0, workspace);
             for (long passed = 1; passed <= keysMax && cursor.next(); passed++) {
                 sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);

@@ -1,9 +1,12 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.mvcc.ResponseShare;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
 import com.google.protobuf.MessageLite;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.mvcc.view.VersionCopies;
@@ -20,54 +23,46 @@ import org.jspecify.annotations.Nullable;
  * Confined to the thread that evaluates the request.
  */
 public final class ResponseRetention {
-    private static final ResponseMemory UNBOUNDED = new ResponseMemory(Long.MAX_VALUE);
+    private static final MemoryAccount UNBOUNDED = MemoryPlan.ofHeap(Long.MAX_VALUE).account(MemoryUse.RESPONSES);
 
     /** Keeps the whole response, for callers that need it as objects. */
-    public static final ResponseRetention KEEP_ALL = new ResponseRetention(null, UNBOUNDED, Long.MAX_VALUE, false);
+    public static final ResponseRetention KEEP_ALL = new ResponseRetention(null, false, Long.MAX_VALUE, false);
 
     /** For responses that no client reads. They contain no key-values. */
-    public static final ResponseRetention DISCARD = new ResponseRetention(null, UNBOUNDED, 0, false);
+    public static final ResponseRetention DISCARD = new ResponseRetention(null, false, 0, false);
 
     private final @Nullable Factory factory;
-    private final ResponseMemory memory;
+    private final boolean urgent;
     private final long keptBytesMax;
     private final boolean joinsKeys;
 
     // Empty for most responses.
     private List<DeferredRange> deferred = List.of();
     private Map<MessageLite, DeferredRange> owners = Map.of();
+private @Nullable ResponseShare memory;
 
     /** The kept bytes of all ranges of a transaction together. Not counted in {@link #KEEP_ALL}. */
     private long keptBytes;
 
     private boolean abandoned;
 
-    private ResponseRetention(@Nullable Factory factory, ResponseMemory memory, long keptBytesMax, boolean joinsKeys) {
+    private ResponseRetention(@Nullable Factory factory, boolean urgent, long keptBytesMax, boolean joinsKeys) {
         this.factory = factory;
-        this.memory = memory;
+this.urgent = urgent;
         this.keptBytesMax = keptBytesMax;
         this.joinsKeys = joinsKeys;
     }
 
     /** What the responses of one store have in common. Thread-safe. */
     public static final class Factory {
-        /**
-         * {@link VersionCopies} get at most {@code 1 / COPY_SHARE} as much memory as responses. Their budget is
-         * separate, so that a paused client cannot make another request fail.
-         */
-        private static final int COPY_SHARE = 4;
-
         private final StoreState state;
         private final CompactionPins pins;
-        private final ResponseMemory memory;
-        private final ResponseMemory copyMemory;
+private final MemoryPlan memory;
 
-        public Factory(StoreState state, CompactionPins pins, ResponseMemory memory) {
+        public Factory(StoreState state, CompactionPins pins, MemoryPlan memory) {
             this.state = state;
             this.pins = pins;
             this.memory = memory;
-            this.copyMemory =
-                    new ResponseMemory(Math.min(state.limits().versionCopyBytesMax(), memory.bytesMax() / COPY_SHARE));
         }
 
         /**
@@ -75,12 +70,17 @@ public final class ResponseRetention {
          * evaluation succeeds, the deferred ranges belong to the response; if it fails, they are closed.
          */
         public <T> T range(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
-            return evaluate(new ResponseRetention(this, memory, keptBytesMax, true), evaluation);
+            return evaluate(new ResponseRetention(this, false, keptBytesMax, true), evaluation);
         }
 
-        /** As {@link #range}, for transactions and deletions. */
+        /** As {@link #range}, for writes, whose responses cannot be built again. */
         public <T> T txnOrDelete(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
-            return evaluate(new ResponseRetention(this, memory, keptBytesMax, false), evaluation);
+            return evaluate(new ResponseRetention(this, true, keptBytesMax, false), evaluation);
+        }
+
+        /** As {@link #range}, for transactions that only read. */
+        public <T> T readTxn(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
+            return evaluate(new ResponseRetention(this, false, keptBytesMax, false), evaluation);
         }
 
         private static <T> T evaluate(ResponseRetention retention, Evaluation<T> evaluation) throws KvException {
@@ -136,8 +136,9 @@ public final class ResponseRetention {
         // A range between two writes of a transaction reads a revision that is not complete yet. The second write may
         // supersede what the range shows, so even a compaction at that revision must respect the pin.
         long pinned = Math.min(main, from.state.current());
-        CompactionPins.Pin pin = from.pins.pin(pinned, new VersionCopies(keys, from.copyMemory));
-        DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, memory.share());
+        VersionCopies copies = new VersionCopies(keys, from.memory.account(MemoryUse.COMPACTED), from.state.limits().versionCopyBytesMax());
+CompactionPins.Pin pin = from.pins.pin(pinned, copies);
+        DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, newShare());
         addDeferred(range);
         if (main < from.state.compacted()) {
             throw new KvException(KvException.Reason.COMPACTED);
@@ -147,7 +148,7 @@ public final class ResponseRetention {
 
     /** Opens a list of keys without their values. */
     DeferredKeys keys() {
-        DeferredKeys range = new DeferredKeys(memory.share());
+        DeferredKeys range = new DeferredKeys(newShare());
         addDeferred(range);
         return range;
     }
@@ -197,7 +198,18 @@ public final class ResponseRetention {
     }
 
     /** A share for memory that is needed only while the request is evaluated. The caller closes it. */
-    ResponseMemory.Share workspace() {
-        return memory.share();
+    ResponseShare workspace() {
+        return newShare();
+    }
+
+    private ResponseShare newShare() {
+        if (factory == null) {
+            return ResponseShare.of(UNBOUNDED);
+        }
+        if (memory == null) {
+            MemoryAccount account = factory.memory.account(MemoryUse.RESPONSES);
+            memory = urgent ? ResponseShare.urgent(account) : ResponseShare.of(account);
+        }
+        return memory.newPart();
     }
 }

@@ -1,9 +1,9 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.mvcc.ResponseShare;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.view.RangeCursor;
@@ -31,13 +31,13 @@ final class SortedKeys {
     private final ReadView view;
     private final SortTarget target;
     private final long limit;
-    private final ResponseMemory.Share memory;
+    private final ResponseShare memory;
     private final Comparator<Key> best;
     private final PriorityQueue<Key> worstFirst;
     private final List<Key> all = new ArrayList<>();
 
     /** @param memory accounts for the keys that are kept while they are sorted */
-    SortedKeys(ReadView view, SortTarget target, SortOrder order, long limit, ResponseMemory.Share memory) {
+    SortedKeys(ReadView view, SortTarget target, SortOrder order, long limit, ResponseShare memory) {
         this.view = view;
         this.target = target;
         this.limit = limit;

@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.snapshot;
 
+import dev.cairn.memory.MemoryCap;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.InvalidContentException;
@@ -99,7 +100,7 @@ public final class StoreLoader implements AutoCloseable {
 
     private StoreLoader(Backend backend, RevisionWriter writer, StoreOptions options) {
         this.limits = options.limits();
-        this.keysBytesMax = Math.min(limits.loadKeysBytes(), options.heapBytes() / 8);
+        this.keysBytesMax = Math.min(limits.loadKeysBytes(), MemoryCap.LOADED_KEYS.of(options.memory().heapBytes()));
         this.backend = backend;
         this.writer = writer;
     }

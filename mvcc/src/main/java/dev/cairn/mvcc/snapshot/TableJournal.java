@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * oldest changes. A reader sees that from the range that it gets.
  */
 public final class TableJournal {
-    private static final int HEAP_SHARE = 64;
     private static final int CHANGES_MAX = 1 << 17;
 
     /** The heap that one change takes. The keys and values of these tables are short. */
@@ -48,9 +47,13 @@ public final class TableJournal {
 
     private volatile boolean enabled;
 
-    /** @param heapBytes the memory budget of the member */
-    public TableJournal(long heapBytes) {
-        this.capacity = Math.min(CHANGES_MAX, heapBytes / HEAP_SHARE / CHANGE_OVERHEAD_BYTES);
+    public TableJournal(long bytesMax) {
+        this.capacity = Math.min(CHANGES_MAX, bytesMax / CHANGE_OVERHEAD_BYTES);
+    }
+
+    /** The memory that the journal takes when it is full; 0 unless it is enabled. */
+    public long bytesMax() {
+        return enabled ? capacity * CHANGE_OVERHEAD_BYTES : 0;
     }
 
     /** Keeps the changes from now on. */

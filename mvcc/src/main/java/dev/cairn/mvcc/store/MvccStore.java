@@ -1,5 +1,8 @@
 package dev.cairn.mvcc.store;
 
+import dev.cairn.memory.MemoryCap;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.memory.MemoryPlan;
@@ -14,7 +17,6 @@ import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeaseAttachments;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.RevisionLog;
 import dev.cairn.mvcc.StoreFailedException;
@@ -121,10 +123,10 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     private final SettingsHistory settings = new SettingsHistory();
     private final TableJournal journal;
     private final long overlayBytesMax;
+private final long indexBytesMax;
     private final HistoryReader history;
     private final AppliedState appliedAtOpen;
     private final MemoryPlan memory;
-    private final ResponseMemory responseMemory;
     private final ResponseRetention.Factory retentionFactory;
 
     // Confined to the apply loop once the loop runs.
@@ -151,11 +153,11 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         this.history = new HistoryReader(state, pins);
         this.leaseScan = LeaseKeyScan.none(state);
         this.appliedAtOpen = recovered.applied();
-        this.memory = MemoryPlan.ofHeap(options.heapBytes());
-        this.responseMemory = ResponseMemory.ofHeap(options.heapBytes());
-        this.retentionFactory = new ResponseRetention.Factory(state, pins, responseMemory);
+        this.memory = options.memory();
+        this.retentionFactory = new ResponseRetention.Factory(state, pins, memory);
         this.appliedIndex = recovered.applied().index();
-        this.journal = new TableJournal(options.heapBytes());
+        this.journal = new TableJournal(MemoryCap.JOURNAL.of(memory.heapBytes()));
+this.indexBytesMax = options.indexBytesMax();
         accounting.quotas().restore(tables);
         settings.reset(tables, currentRevision(), appliedIndex);
         journal.reset(appliedIndex);
@@ -250,6 +252,11 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /** The estimated memory taken by changes that are not flushed yet, in bytes. Thread-safe. */
     public long overlayBytes() {
         return state.overlay().view().bytes();
+    }
+
+    /** The memory of the overlay, and that which is set aside for the index and the journal. Thread-safe. */
+    public long memoryBytes() {
+        return overlayBytes() + indexBytesMax + journal.bytesMax();
     }
 
     /** The size of the overlay, in bytes, above which writes wait for the flusher. */
@@ -361,7 +368,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
             throws KvException {
         return atRevision(
                 0,
-                (view, main, current) -> retentionFactory.txnOrDelete(
+                (view, main, current) -> retentionFactory.readTxn(
                         keptBytesMax,
                         retention -> assembler.assemble(
                                 TxnEvaluator.read(
@@ -968,8 +975,8 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     }
 
     /** The memory that all responses of this member share. */
-    public ResponseMemory responseMemory() {
-        return responseMemory;
+    public MemoryAccount responseMemory() {
+        return memory.account(MemoryUse.RESPONSES);
     }
 
     /** The memory plan of the member that this store belongs to. */

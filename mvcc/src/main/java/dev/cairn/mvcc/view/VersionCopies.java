@@ -1,9 +1,9 @@
 package dev.cairn.mvcc.view;
 
+import dev.cairn.memory.MemoryAccount;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.Revision;
 import java.util.HashMap;
 import java.util.Map;
@@ -17,20 +17,23 @@ import org.jspecify.annotations.Nullable;
  * and a compaction at 12 removes its two older versions. The version that was current at 10 is copied here before the
  * removal is committed. So the response finds a and c in the store, and b here.
  *
- * <p><b>Bound.</b> The copies of all responses of a store share one budget.
+ * <p><b>Bound.</b> The copies of all responses of a store share one account. It is not that of responses, so
+ * that a paused client cannot delay another request.
  */
 public final class VersionCopies implements AutoCloseable {
     /** The approximate heap that a copy takes besides its key-value. */
     private static final int OVERHEAD_BYTES = 160;
 
     private final KeyRange keys;
+    private final MemoryAccount account;
+    private final long bytesMax;
 
     /** Null after the close. */
     @GuardedBy("this")
     private @Nullable Map<Revision, Copy> copies = new HashMap<>();
 
     @GuardedBy("this")
-    private final ResponseMemory.Share memory;
+    private long bytes;
 
     /**
      * One version of a key.
@@ -42,26 +45,29 @@ public final class VersionCopies implements AutoCloseable {
 
     /**
      * @param keys contains all keys of the response
-     * @param budget limits the copies of all responses together
+     * @param bytesMax limits the copies of all responses together
      */
-    public VersionCopies(KeyRange keys, ResponseMemory budget) {
+    public VersionCopies(KeyRange keys, MemoryAccount account, long bytesMax) {
         ByteString end = keys.end();
         this.keys = new KeyRange(KeyRange.copyOf(keys.start()), end == null ? null : KeyRange.copyOf(end));
-        this.memory = budget.share();
+        this.account = account;
+this.bytesMax = bytesMax;
     }
 
     boolean covers(ByteString key) {
         return keys.contains(key);
     }
 
-    /** Returns false if the response still needs the copy and the budget has no room for it. */
+    /** Returns false if the response still needs the copy and the account has no room for it. */
     synchronized boolean add(Copy copy) {
         if (copies == null || copies.containsKey(copy.revision())) {
             return true;
         }
-        if (!memory.tryTake((long) copy.keyValue().size() + OVERHEAD_BYTES)) {
+        long more = (long) copy.keyValue().size() + OVERHEAD_BYTES;
+if (account.used() + more > bytesMax || !account.tryTake(more)) {
             return false;
         }
+bytes += more;
         copies.put(copy.revision(), copy);
         return true;
     }
@@ -70,10 +76,11 @@ public final class VersionCopies implements AutoCloseable {
         return copies == null ? null : copies.get(revision);
     }
 
-    /** Drops the copies, and returns their memory to the budget. Idempotent. */
+    /** Drops the copies, and returns their memory to the account. Idempotent. */
     @Override
     public synchronized void close() {
         copies = null;
-        memory.close();
+        account.release(bytes);
+bytes = 0;
     }
 }

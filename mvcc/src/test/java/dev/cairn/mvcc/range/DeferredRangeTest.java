@@ -1,5 +1,8 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.mvcc.ResponseShare;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,7 +11,6 @@ import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -187,7 +189,7 @@ class DeferredRangeTest {
     void shouldNotBreakAnOldPinThatDelaysNothing() {
         AtomicLong now = new AtomicLong();
         CompactionPins pins = new CompactionPins(now::get);
-        CompactionPins.Pin pin = pins.pin(1, new VersionCopies(KeyRange.single(NO_END), new ResponseMemory(0)));
+        CompactionPins.Pin pin = pins.pin(1, new VersionCopies(KeyRange.single(NO_END), MemoryPlan.ofHeap(0).account(MemoryUse.COMPACTED), 0));
         now.set(TimeUnit.MINUTES.toNanos(2));
         pins.firstPinned(5);
         assertThat(pin.isBroken()).isFalse();
@@ -207,7 +209,7 @@ class DeferredRangeTest {
                 StoreInternals.state(store),
                 pins.pin(HistoryHolder.RESPONSE, 0),
                 RangeResponse.KVS_FIELD_NUMBER,
-                new ResponseMemory(1 << 20).share());
+                ResponseShare.of(MemoryPlan.ofHeap(4 << 20).account(MemoryUse.RESPONSES)));
         for (String key : List.of("a", "b")) {
             store.put(
                     PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());

@@ -1,11 +1,12 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -31,7 +32,7 @@ class SortedKeysTest {
                 store.put(PutRequest.newBuilder().setKey(key).setValue(key).build());
                 store.applied(i, 1);
             }
-            ResponseMemory memory = new ResponseMemory(1000);
+            MemoryPlan memory = store.memory().withLimit(MemoryUse.RESPONSES, 1000);
             ResponseRetention.Factory factory =
                     new ResponseRetention.Factory(StoreInternals.state(store), new CompactionPins(() -> 0), memory);
             long main = store.currentRevision();
@@ -49,7 +50,7 @@ class SortedKeysTest {
                             .isInstanceOf(KvException.class)
                             .hasMessage("RESPONSE_TOO_LARGE");
                 }
-                assertThat(memory.bytesTaken()).isZero();
+                assertThat(memory.account(MemoryUse.RESPONSES).used()).isZero();
             }
         }
     }

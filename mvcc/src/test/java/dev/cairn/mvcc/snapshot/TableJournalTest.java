@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** Goal: the journal is bounded, and never claims a range of entries of which it lacks a change. */
 class TableJournalTest {
     /** Has room for five changes. */
-    private final TableJournal journal = new TableJournal(55_000);
+    private final TableJournal journal = new TableJournal(860);
 
     private void revokeTwo(long revision, long index) {
         journal.changed(Table.LEASE, ByteString.copyFromUtf8("a"), null);

@@ -1,5 +1,6 @@
 package dev.cairn.config;
 
+import dev.cairn.memory.MemoryCap;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
@@ -16,8 +17,6 @@ import java.util.TreeSet;
  */
 public final class ServerConfig {
     private static final long QUOTA_BYTES_DEFAULT = 2L << 30;
-    private static final long REQUEST_BYTES_ANY_HEAP = 4 << 20;
-    private static final int REQUEST_HEAP_PARTS = 16;
     private static final long BATCH_LIMIT_DEFAULT = 10_000;
     private static final long COMPACTION_BATCH_LIMIT_DEFAULT = 1_000;
     private static final long AUTH_TOKEN_TTL_SECONDS_DEFAULT = 300;
@@ -83,7 +82,7 @@ public final class ServerConfig {
         return budgetBytes > 0;
     }
 
-    /** The size of the heap from which all limits of queues and caches are derived. */
+    /** The size of the heap that the memory plan divides. */
     public long heapBytes() {
         return isEmbedded() ? budgetBytes : Runtime.getRuntime().maxMemory();
     }
@@ -213,8 +212,7 @@ public final class ServerConfig {
      * The limit in effect. A request is copied several times on its way, so a raised limit ends at a part of the heap.
      */
     public int maxRequestBytes() {
-        long held = Math.max(REQUEST_BYTES_ANY_HEAP, heapBytes() / REQUEST_HEAP_PARTS);
-        return toInt(Math.min(givenMaxRequestBytes(), held));
+        return toInt(Math.min(givenMaxRequestBytes(), MemoryCap.REQUEST.of(heapBytes())));
     }
 
     /** The value of {@code --max-request-bytes}. */

@@ -99,10 +99,6 @@ final class AdminExtension implements Extension {
         QueueMetrics queues = new QueueMetrics(metrics.cairn);
         queues.register("etcd-browse", pages);
         queues.register("etcd-usage", scans);
-        queues.registerBudget(
-                "users",
-                () -> core.accessControl().users().snapshot().heapBytes(),
-                core.accessControl().bytesMax());
         observer = new SelfObserver(
                 config, core, metrics, stall, peers.traffic()::handOvers, resources.threadOwner.incidents());
         timeline = observer.timeline();

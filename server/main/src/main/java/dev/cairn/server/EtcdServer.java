@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
@@ -60,13 +61,14 @@ public final class EtcdServer implements AutoCloseable {
      * Opens the data directory, founds, joins or rejoins a cluster, and starts the loops. Clients are not served yet:
      * see {@link #services} and {@link #published}.
      *
+     * @param memory a new plan, which the member shares with its ports
      * @param metrics the metrics of this member
      * @param peerTls TLS for connections to other members
      * @throws StartException when the configuration and the data directory do not allow a start
      */
-    public EtcdServer(ServerConfig config, Metrics metrics, PeerTls peerTls, MemberHost host)
+    public EtcdServer(ServerConfig config, MemoryPlan memory, Metrics metrics, PeerTls peerTls, MemberHost host)
             throws StartException, InterruptedException {
-        resources = new ServerResources(config, metrics, peerTls, host, () -> status().isAlone());
+        resources = new ServerResources(config, memory, metrics, peerTls, host, () -> status().isAlone());
         core = newCore();
         replication = core.replication();
         stateMachine = core.stateMachine();

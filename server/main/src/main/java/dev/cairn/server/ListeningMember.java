@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.cluster.peer.PeerPort;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
@@ -78,18 +79,13 @@ public final class ListeningMember {
                     .addKeyValue("heap-bytes", config.heapBytes())
                     .log();
         }
+MemoryPlan memory = MemoryPlan.ofHeap(config.heapBytes());
         ClientPort clients = ClientPort.bind(config, host.loops(), content::join);
-        EtcdServer server = new EtcdServer(config, metrics, peerTls, host);
+        EtcdServer server = new EtcdServer(config, memory, metrics, peerTls, host);
         member.complete(server);
         content.complete(server.clientContent());
         peerContent.complete(server.peerContent());
-        ListeningMember started = new ListeningMember(config, peers, clients, host.loops(), content.join(), server);
-        new QueueMetrics(metrics.cairn)
-                .registerBudget(
-                        "connections",
-                        () -> started.clients.memory().bytesTaken(),
-                        clients.memory().bytesMax());
-        return started;
+return new ListeningMember(config, peers, clients, host.loops(), content.join(), server);
     }
 
     public EtcdServer server() {

@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.backup.remote.BackupBucket;
@@ -74,7 +75,7 @@ final class ServerResources {
     final @Nullable Timelines timelines;
 
     /** @param alone whether the cluster has no other member; not called before the loops start */
-    ServerResources(ServerConfig config, Metrics metrics, PeerTls peerTls, MemberHost host, BooleanSupplier alone)
+    ServerResources(ServerConfig config, MemoryPlan memory, Metrics metrics, PeerTls peerTls, MemberHost host, BooleanSupplier alone)
             throws StartException, InterruptedException {
         this.config = config;
         this.metrics = metrics;
@@ -88,7 +89,7 @@ final class ServerResources {
         peers = new PeerLinks(config, host.loops(), peerTls, host.routes(), metrics, () -> removed.complete(null));
 
         hadStore = DataDirectory.hasStore(config.memberDir());
-        boot = bootstrap(peerTls, storageMeter);
+        boot = bootstrap(memory, peerTls, storageMeter);
         storeWasUsed = Supervisor.isUsed(state().store());
         try {
             directoryIds = boot.openDirectoryIds(random::nextLong);
@@ -116,11 +117,11 @@ final class ServerResources {
     }
 
     /** Opens the data directory and the store, and finds out the member's identity. A joining member asks its peers. */
-    private Bootstrap.Result bootstrap(PeerTls peerTls, StorageMeter storageMeter)
+    private Bootstrap.Result bootstrap(MemoryPlan memory, PeerTls peerTls, StorageMeter storageMeter)
             throws StartException, InterruptedException {
         var lookups = new BootstrapServices(peers.queries(), new SystemNames(), host.loops(), peerTls::expectName);
         Consumer<Throwable> onStoreFailure = failure -> host.onFailure().accept("etcd-flush", failure);
-        return Bootstrap.run(config, host.storage(), onStoreFailure, storageMeter, pools.segments, lookups);
+        return Bootstrap.run(config, memory, host.storage(), onStoreFailure, storageMeter, pools.segments, lookups);
     }
 
     private IncomingSnapshots newIncomingSnapshots(StorageMeter storageMeter) {

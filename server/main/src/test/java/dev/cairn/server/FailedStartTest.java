@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -47,7 +48,7 @@ class FailedStartTest {
                 "--feature-gates=InitialCorruptCheck=" + checked);
         ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
         return new EtcdServer(
-                config, new Metrics(), PeerTls.of(config), MemberHost.ofProcess(config, loops, (thread, cause) -> {}));
+                config, MemoryPlan.ofHeap(config.heapBytes()), new Metrics(), PeerTls.of(config), MemberHost.ofProcess(config, loops, (thread, cause) -> {}));
     }
 
     @Test

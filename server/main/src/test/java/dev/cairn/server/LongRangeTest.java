@@ -149,6 +149,6 @@ class LongRangeTest {
     }
 
     private long responseBytes() {
-        return member.server().store().responseMemory().bytesTaken();
+        return member.server().store().responseMemory().used();
     }
 }

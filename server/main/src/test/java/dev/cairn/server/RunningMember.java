@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.config.CommandLine;
@@ -56,7 +57,7 @@ final class RunningMember implements AutoCloseable {
         ServerConfig config = ((Outcome.Start) outcome).config();
         loops = EventLoops.open();
         server = new EtcdServer(
-                config,
+                config, MemoryPlan.ofHeap(config.heapBytes()),
                 metrics,
                 PeerTls.of(config),
                 MemberHost.ofProcess(config, loops, (thread, cause) -> failure.compareAndSet(null, cause)));

@@ -1,5 +1,6 @@
 package dev.cairn.member;
 
+import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.LeaseKeys;
@@ -29,7 +30,7 @@ public final class AccessControl {
     private final RequestAuthorizer authorizer;
     private final AppliedIndexWaits waits;
     private final Access access;
-    private final long bytesMax;
+    private final MemoryAccount memory;
 
     AccessControl(
             ServerConfig config,
@@ -37,8 +38,9 @@ public final class AccessControl {
             TokenProvider tokens,
             Lessor lessor,
             Replication replication,
-            long bytesMax) {
-        this.bytesMax = bytesMax;
+            MemoryAccount memory) {
+        this.memory = memory;
+memory.measure(() -> users.snapshot().heapBytes());
         this.users = users;
         this.tokens = tokens;
         this.lessor = lessor;
@@ -83,12 +85,7 @@ public final class AccessControl {
 
     /** Returns a proposer that refuses users, roles and permissions for which the heap has no room. */
     public Proposer withinMemory(Proposer proposer) {
-        return new AuthMemory(proposer, users, bytesMax);
-    }
-
-    /** The memory for users, roles and permissions. */
-    public long bytesMax() {
-        return bytesMax;
+        return new AuthMemory(proposer, memory);
     }
 
     /** For the calls of clients. */

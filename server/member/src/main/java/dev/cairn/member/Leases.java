@@ -1,5 +1,6 @@
 package dev.cairn.member;
 
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
@@ -50,7 +51,7 @@ public final class Leases {
         lessor.restore();
         role = new LeaseRole(lessor, electionNanos, environment::wakeHouse, clock);
         store.setLeases(lessor);
-        memory = new LeaseMemory(lessor, environment.limits().leaseBytesMax());
+        memory = new LeaseMemory(lessor, store.memory().account(MemoryUse.LEASES));
         renewals = new LeaseRenewals(
                 lessor,
                 // Half of the successor's extension, which leaves room for a successor with a shorter timeout.

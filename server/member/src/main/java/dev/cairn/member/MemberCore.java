@@ -1,5 +1,7 @@
 package dev.cairn.member;
 
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.config.ServerConfig;
@@ -83,6 +85,8 @@ public final class MemberCore {
         this.meter = meter;
         limits = environment.limits().loops();
         clock = environment.clock();
+MemoryPlan memory = state.store().memory();
+memory.account(MemoryUse.STORE).measure(state.store()::memoryBytes);
         AtomicLong appliedIndex = new AtomicLong(state.store().appliedState().index());
         AuthStore users = new AuthStore(state.store(), hasher::hash, tokens.users());
         users.restore();
@@ -95,7 +99,7 @@ public final class MemberCore {
                 tokens,
                 leases.lessor(),
                 replication,
-                environment.limits().authBytesMax());
+                memory.account(MemoryUse.USERS));
         // A new cluster has no version until its first leader has decided one.
         publisher = new MemberPublisher(
                 state.identity().clusterId(),
@@ -179,6 +183,7 @@ public final class MemberCore {
                 config.heartbeatIntervalMillis(),
                 config.snapshotCatchupEntries(),
                 limits,
+state.store().memory().account(MemoryUse.LOG),
                 replication.loggedEntries(),
                 clock.nanos());
     }
@@ -312,7 +317,7 @@ public final class MemberCore {
         replication.register(metrics);
         housekeeping.register(metrics);
         metrics.register("apply", stateMachine.apply().queue());
-        metrics.register(leases.memory());
+        metrics.register(stateMachine.store().memory());
         metrics.register(stateMachine.watches());
         metrics.register(stateMachine.store());
     }

@@ -8,15 +8,11 @@ import dev.cairn.watch.WatchOptions;
 /**
  * The limits of a member's core that no flag sets; those of its store are in {@code StoreLimits}. Immutable.
  *
- * @param leaseBytesMax the memory for leases and their keys
- * @param authBytesMax the memory for users, roles and permissions
  * @param fileSlackBytes by how much the store's file may always exceed the quota
  */
 public record MemberLimits(
         LoopLimits loops,
         LeaseLimits leases,
-        long leaseBytesMax,
-        long authBytesMax,
         WatchOptions watches,
         long fileSlackBytes) {
     /** The limits of a server. */
@@ -26,8 +22,6 @@ public record MemberLimits(
         return new MemberLimits(
                 LoopLimits.forHeap(heapBytes),
                 LeaseLimits.DEFAULT,
-                heapBytes / 3,
-                heapBytes / 8,
                 WatchOptions.of(progressNanos, config.maxRequestBytes(), heapBytes),
                 /* fileSlackBytes= */ 8 << 20);
     }

@@ -44,7 +44,7 @@ final class Calls {
         }
     }
 
-    private static boolean isCancelled(StreamObserver<?> call) {
+    static boolean isCancelled(StreamObserver<?> call) {
         return call instanceof ServerCallStreamObserver<?> server && server.isCancelled();
     }
 

@@ -1,10 +1,11 @@
 package dev.cairn.rpc;
 
+import dev.cairn.mvcc.ResponseShare;
+import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import dev.cairn.lease.Lessor;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesResponse;
@@ -15,7 +16,7 @@ import java.io.InputStream;
 import java.util.AbstractList;
 
 /**
- * The response to {@code LeaseLeases}. It holds only the IDs, counted in {@link ResponseMemory}, and encodes them while
+ * The response to {@code LeaseLeases}. It holds only the IDs, counted in a {@link ResponseShare}, and encodes them while
  * they are sent. As generated objects, a million leases would take more than 100 MB for each caller.
  */
 final class EncodedLeaseList implements EncodedResponse {
@@ -35,20 +36,20 @@ final class EncodedLeaseList implements EncodedResponse {
 
     private final ByteString header;
     private final long[] ids;
-    private final ResponseMemory.Share memory;
+    private final ResponseShare memory;
 
-    private EncodedLeaseList(ResponseHeader header, long[] ids, ResponseMemory.Share memory) {
+    private EncodedLeaseList(ResponseHeader header, long[] ids, ResponseShare memory) {
         this.header = LeaseLeasesResponse.newBuilder().setHeader(header).build().toByteString();
         this.ids = ids;
         this.memory = memory;
     }
 
     /** @throws KvException RESPONSE_TOO_LARGE */
-    static EncodedLeaseList of(ResponseHeader header, Lessor lessor, ResponseMemory responses) throws KvException {
-        try (ResponseMemory.Share sorting = responses.share()) {
+    static EncodedLeaseList of(ResponseHeader header, Lessor lessor, MemoryAccount responses) throws KvException {
+        try (ResponseShare sorting = ResponseShare.of(responses)) {
             sorting.take(SORTING_BYTES * lessor.size());
             long[] ids = lessor.leases();
-            ResponseMemory.Share memory = responses.share();
+            ResponseShare memory = sorting.newPart();
             memory.take((long) Long.BYTES * ids.length);
             return new EncodedLeaseList(header, ids, memory);
         }

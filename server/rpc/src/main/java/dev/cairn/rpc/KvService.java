@@ -64,6 +64,7 @@ public final class KvService {
     private final Access access;
     private final ResponseHeaders headers;
     private final FairReads readers;
+private final WaitingReads waiting;
     private final FairExecutor checkers;
     private final int txnOperationsMax;
     private final long requestBytesMax;
@@ -90,6 +91,7 @@ public final class KvService {
         this.access = access;
         this.headers = headers;
         this.readers = readers;
+this.waiting = new WaitingReads(store.responseMemory());
         this.checkers = checkers;
         this.txnOperationsMax = txnOperationsMax;
         this.requestBytesMax = requestBytesMax;
@@ -129,7 +131,6 @@ public final class KvService {
         }
         Caller caller = Caller.current();
         Read read = (who, endSlice) -> {
-            try {
                 RangeResult result = store.range(request, KEPT_BYTES_MAX, endSlice);
                 EncodedRange answer = EncodedRange.whole(headers.header(result.revision()), result);
                 if (answer.fits()) {
@@ -138,9 +139,6 @@ public final class KvService {
                     Calls.discard(answer);
                     Calls.refuse(call, answer.tooLong());
                 }
-            } catch (KvException e) {
-                Calls.refuse(call, EtcdErrors.of(e));
-            }
         };
         Completion<AuthInfo> permitted = permitted(call, caller, () -> store.isShort(request), read);
         whenReadable(
@@ -152,7 +150,7 @@ public final class KvService {
     /** Reads from the store and answers the call. */
     private interface Read {
         /** @param endSlice lets other reads run; the store calls it between two slices of a long read */
-        void run(AuthInfo who, Runnable endSlice);
+        void run(AuthInfo who, Runnable endSlice) throws KvException;
     }
 
     /** Continues with a read once it is permitted: a short one at once, a long one in its connection's turn. */
@@ -163,12 +161,20 @@ public final class KvService {
             public void complete(AuthInfo who) {
                 Calls.run(call, () -> {
                     if (isShort.getAsBoolean()) {
-                        read.run(who, MvccStore.UNSLICED);
+                        attempt(who, MvccStore.UNSLICED);
                     } else {
                         Calls.runOn(
-                                readers.of(caller.connection()), call, context, () -> read.run(who, readers::endSlice));
+                                readers.of(caller.connection()), call, context, () -> attempt(who, readers::endSlice));
                     }
                 });
+            }
+
+            private void attempt(AuthInfo who, Runnable endSlice) {
+                try {
+                    read.run(who, endSlice);
+                } catch (KvException e) {
+                    waiting.retryOrRefuse(call, e, readers.of(caller.connection()), () -> read.run(who, readers::endSlice));
+                }
             }
         };
     }
@@ -193,15 +199,11 @@ public final class KvService {
             return;
         }
         var server = (ServerCallStreamObserver<EncodedRange>) call;
-        RangeStreamCall stream = new RangeStreamCall(request, server, headers, requestBytesMax);
+        RangeStreamCall stream = new RangeStreamCall(request, server, headers, requestBytesMax, waiting, readers);
         server.setOnReadyHandler(stream::drain);
         Caller caller = Caller.current();
         Read read = (who, endSlice) -> {
-            try {
                 stream.start(store.rangeStream(request, KEPT_BYTES_MAX), () -> access.isStale(who));
-            } catch (KvException e) {
-                Calls.refuse(call, EtcdErrors.of(e));
-            }
         };
         Completion<AuthInfo> permitted = permitted(call, caller, () -> true, read);
         whenReadable(
@@ -254,8 +256,6 @@ public final class KvService {
                             call,
                             who,
                             withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice, DeferredResponse::of)));
-                } catch (KvException e) {
-                    Calls.refuse(call, EtcdErrors.of(e));
                 } catch (StatusRuntimeException e) {
                     Calls.refuse(call, e);
                 }

@@ -1,5 +1,7 @@
 package dev.cairn.rpc;
 
+import dev.cairn.mvcc.ResponseShare;
+import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
@@ -19,7 +21,6 @@ import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.TimeToLives;
 import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -65,7 +66,8 @@ public final class LeaseService {
     private final Access access;
     private final LongSupplier ids;
     private final Executor readers;
-    private final ResponseMemory responses;
+    private final MemoryAccount responses;
+private final WaitingReads waiting;
 
     /**
      * @param renewals of the same lessor
@@ -84,8 +86,9 @@ public final class LeaseService {
             Access access,
             LongSupplier ids,
             Executor readers,
-            ResponseMemory responses) {
+            MemoryAccount responses) {
         this.responses = responses;
+this.waiting = new WaitingReads(responses);
         this.lessor = lessor;
         this.attachedKeys = AttachedKeys.of(lessor);
         this.renewals = renewals;
@@ -175,11 +178,11 @@ public final class LeaseService {
             Executor eventLoop,
             Completion<LeaseTimeToLiveResponse> completion) {
         if (!lessor.isPrimary()) {
-            forward(request, completion);
+            withMemory(call, () -> forward(request, completion));
             return;
         }
-        Calls.runOn(TimeToLives.executorFor(lessor, request, readers), call, context, () -> {
-            try (ResponseMemory.Share memory = responses.share()) {
+        Calls.runOn(TimeToLives.executorFor(lessor, request, readers), call, context, () -> withMemory(call, () -> {
+            try (ResponseShare memory = ResponseShare.of(responses)) {
                 memory.take(TimeToLives.responseBytes(lessor, request, 1));
                 LeaseTimeToLiveResponse response = timeToLive(request);
                 if (response != null) {
@@ -191,20 +194,13 @@ public final class LeaseService {
                 }
             } catch (LeaseException e) {
                 forward(request, completion);
-            } catch (KvException e) {
-                completion.fail(EtcdError.RESPONSE_TOO_LARGE);
-            }
-        });
+}
+}));
     }
 
-    private void forward(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
-        ResponseMemory.Share memory = responses.share();
-        try {
-            memory.take(TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
-        } catch (KvException e) {
-            completion.fail(EtcdError.RESPONSE_TOO_LARGE);
-            return;
-        }
+    private void forward(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) throws KvException {
+        ResponseShare memory = ResponseShare.of(responses);
+        memory.take(TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
         leader.timeToLive(
                 request,
                 Completion.of(
@@ -238,10 +234,15 @@ public final class LeaseService {
     }
 
     private void list(StreamObserver<EncodedLeaseList> call) {
+        withMemory(call, () -> Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor, responses)));
+    }
+
+    /** Runs the attempt now, and again later if other responses hold the memory that it needs. */
+    private void withMemory(StreamObserver<?> call, WaitingReads.Attempt attempt) {
         try {
-            Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor, responses));
+            attempt.run();
         } catch (KvException e) {
-            Calls.refuse(call, EtcdError.RESPONSE_TOO_LARGE);
+            waiting.retryOrRefuse(call, e, readers, attempt);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.cairn.rpc;
 
+import java.util.concurrent.Executor;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.api.EtcdErrors;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * One {@code RangeStream}: reads a range in chunks at one revision. Each chunk is read only after the transport has
  * accepted the previous one, so a slow client holds one chunk of memory and no open read transaction.
  *
- * <p>States: waiting for the read gate, streaming, ended. At the beginning {@link #start} and {@link #drain} may run on
+ * <p>States: waiting for the read gate or for memory (both without a reader), streaming, ended.
+ * At the beginning {@link #start} and {@link #drain} may run on
  * different threads, so both take the lock. {@link #drain} sends while the transport is ready, and is called again when
  * it becomes ready.
  */
@@ -29,6 +31,8 @@ final class RangeStreamCall {
     private final ServerCallStreamObserver<EncodedRange> call;
     private final ResponseHeaders headers;
     private final long requestBytesMax;
+private final WaitingReads waiting;
+private final Executor readers;
 
     @GuardedBy("lock")
     private @Nullable RangeReader reader;
@@ -46,7 +50,9 @@ final class RangeStreamCall {
             RangeRequest request,
             ServerCallStreamObserver<EncodedRange> call,
             ResponseHeaders headers,
-            long requestBytesMax) {
+            long requestBytesMax, WaitingReads waiting, Executor readers) {
+this.waiting = waiting;
+this.readers = readers;
         this.call = call;
         this.headers = headers;
         this.requestBytesMax = requestBytesMax;
@@ -89,10 +95,19 @@ final class RangeStreamCall {
                     sendChunk(source);
                 }
             } catch (KvException e) {
-                ended = true;
-                Calls.refuse(call, EtcdErrors.of(e));
+                reader = null;
+                waiting.retryOrRefuse(call, e, readers, () -> resume(source));
             }
         }
+    }
+
+    /** Repeats the chunk that found no memory, and continues. */
+    private void resume(RangeReader source) throws KvException {
+        synchronized (lock) {
+            sendChunk(source);
+            reader = source;
+        }
+        drain();
     }
 
     private EncodedRange last(RangeReader source, RangeResult piece) throws KvException {

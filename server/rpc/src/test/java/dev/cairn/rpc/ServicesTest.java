@@ -1,5 +1,7 @@
 package dev.cairn.rpc;
 
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryAccount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -336,6 +338,10 @@ class ServicesTest {
     }
 
     private LeaseService leases(Lessor lessor, Access access, Executor readers) {
+return leases(lessor, access, readers, store.responseMemory());
+}
+
+private LeaseService leases(Lessor lessor, Access access, Executor readers, MemoryAccount responses) {
         return new LeaseService(
                 lessor,
                 new LeaseRenewals(
@@ -354,11 +360,11 @@ class ServicesTest {
                 access,
                 () -> 1,
                 readers,
-                store.responseMemory());
+               responses);
     }
 
     @Test
-    void shouldRefuseTheKeysOfALeaseWhileTheMemoryForResponsesIsTaken() throws Exception {
+    void shouldRefuseTheKeysOfALeaseThatCanNeverFit() throws Exception {
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("a")));
@@ -367,21 +373,18 @@ class ServicesTest {
                 LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true).build();
         // A follower forwards the request, and must have returned the memory afterwards.
         var ignored = CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys);
-        assertThat(store.responseMemory().bytesTaken()).isZero();
+        assertThat(store.responseMemory().used()).isZero();
 
         lessor.promote(System.nanoTime(), 0);
-        try (var others = store.responseMemory().share()) {
-            others.take(store.responseMemory().bytesMax());
-            assertThat(CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys)
-                            .end())
-                    .isNotNull()
-                    .satisfies(
-                            end -> assertThat(end.getDescription()).isEqualTo(EtcdError.RESPONSE_TOO_LARGE.message()));
-        }
+        MemoryAccount tiny = store.memory().withLimit(MemoryUse.RESPONSES, 1).account(MemoryUse.RESPONSES);
+        BindableService small = leases(lessor, withoutAuthentication(), Runnable::run, tiny)::bind;
+        assertThat(CalledService.call(small, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys).end())
+                .isNotNull()
+                .satisfies(end -> assertThat(end.getDescription()).isEqualTo(EtcdError.RESPONSE_TOO_LARGE.message()));
         assertThat(CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys)
                         .responses())
                 .hasSize(1);
-        assertThat(store.responseMemory().bytesTaken()).isZero();
+        assertThat(store.responseMemory().used()).isZero();
     }
 
     @Test

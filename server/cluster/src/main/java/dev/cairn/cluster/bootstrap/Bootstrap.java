@@ -1,5 +1,7 @@
 package dev.cairn.cluster.bootstrap;
 
+import dev.cairn.memory.MemoryCap;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.gotext.GoErrors;
@@ -39,8 +41,6 @@ public final class Bootstrap {
     /** The timeout for the version of another member. */
     private static final Duration REQUEST_LIMIT = Duration.ofSeconds(7);
 
-    /** The maximum size of the changes in memory that wait for the store's next flush. Less on a small heap. */
-    private static final long OVERLAY_BYTES_MAX = 64L << 20;
 
     /**
      * The open files of a member.
@@ -87,7 +87,7 @@ public final class Bootstrap {
      * @throws StartException when the member cannot start; all resources are released then
      */
     public static Result run(
-            ServerConfig config,
+            ServerConfig config, MemoryPlan memory,
             Storage medium,
             Consumer<Throwable> onStoreFailure,
             StorageMeter meter,
@@ -102,7 +102,7 @@ public final class Bootstrap {
                     .withFlush(
                             config.backendBatchInterval().toNanos(),
                             config.backendBatchLimit(),
-                            Math.min(OVERLAY_BYTES_MAX, config.heapBytes() / 4))
+                            MemoryCap.OVERLAY.of(memory.heapBytes())).withMemory(memory)
                     .withSmallFlushInterval(config.smallBatchInterval().toNanos())
                     .withCompaction(
                             config.compactionBatchLimit(),

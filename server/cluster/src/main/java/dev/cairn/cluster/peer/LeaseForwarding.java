@@ -1,5 +1,7 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.mvcc.ResponseShare;
+import dev.cairn.memory.MemoryAccount;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -13,7 +15,6 @@ import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.TimeToLives;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
@@ -58,7 +59,7 @@ public final class LeaseForwarding {
     private final LeaseRenewals renewals;
     private final Duration requestLimit;
     private final Executor readers;
-    private final ResponseMemory responses;
+    private final MemoryAccount responses;
 
     /**
      * @param requestLimit how long a renewal may wait
@@ -70,7 +71,7 @@ public final class LeaseForwarding {
             LeaseRenewals renewals,
             Duration requestLimit,
             Executor readers,
-            ResponseMemory responses) {
+            MemoryAccount responses) {
         this.responses = responses;
         this.readers = readers;
         this.lessor = lessor;
@@ -134,7 +135,7 @@ public final class LeaseForwarding {
 
     private CompletionStage<HttpResponse> timeToLive(LeaseTimeToLiveRequest request) {
         FailPoint.BEFORE_LOOKUP_WHEN_FORWARD_LEASE_TIME_TO_LIVE.hit();
-        try (ResponseMemory.Share memory = responses.share()) {
+        try (ResponseShare memory = ResponseShare.urgent(responses)) {
             memory.take(TimeToLives.responseBytes(lessor, request, COPIES));
             return lookUp(request);
         } catch (KvException e) {

@@ -1,5 +1,6 @@
 package dev.cairn.cluster.bootstrap;
 
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -127,7 +128,7 @@ class InterruptedFirstStartTest {
     @SuppressWarnings("NullAway") // A single member queries no services.
     private MemberIdentity startAndStop() throws Exception {
         Bootstrap.Result started = Bootstrap.run(
-                config,
+                config, MemoryPlan.ofHeap(config.heapBytes()),
                 disk,
                 failure -> {},
                 meter,

@@ -1,5 +1,6 @@
 package dev.cairn.cluster.bootstrap;
 
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.config.CommandLine;
@@ -56,7 +57,7 @@ class TakenOverMemberTest {
     private Bootstrap.Result start() throws Exception {
         ServerConfig config = ((Outcome.Start) CommandLine.read(List.of("--data-dir=" + dataDir), Map.of())).config();
         return Bootstrap.run(
-                config,
+                config, MemoryPlan.ofHeap(config.heapBytes()),
                 new DiskStorage(config),
                 failure -> {},
                 new StorageMeter(new Metrics()),

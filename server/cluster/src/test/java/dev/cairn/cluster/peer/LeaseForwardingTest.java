@@ -1,5 +1,8 @@
 package dev.cairn.cluster.peer;
 
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -10,7 +13,6 @@ import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.mvcc.LeasedKey;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -35,7 +37,7 @@ class LeaseForwardingTest {
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final Lessor lessor =
             new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
-    private final ResponseMemory responses = new ResponseMemory(200_000);
+    private final MemoryAccount responses = MemoryPlan.ofHeap(1 << 30).withLimit(MemoryUse.RESPONSES, 200_000).account(MemoryUse.RESPONSES);
     private final Router router = Router.plain();
 
     private int longReads;
@@ -105,7 +107,7 @@ class LeaseForwardingTest {
 
         lessor.detach(LEASE, large);
         assertThat(timeToLive(true).status()).isEqualTo(200);
-        assertThat(responses.bytesTaken()).isZero();
+        assertThat(responses.used()).isZero();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.cairn.member.access;
 
+import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.member.api.Completion;
@@ -9,17 +10,17 @@ import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
 
 /**
- * Refuses further users, roles and permissions once they take their share of the heap; unlike keys, all of them are
+ * Refuses further users, roles and permissions once their account of the heap is full; unlike keys, all of them are
  * held there. The limit is checked before a request is proposed, not when it is applied, because the members' heaps may
  * differ. Requests in flight can exceed it by their own size. Thread-safe.
  */
-public record AuthMemory(Proposer next, AuthStore users, long bytesMax) implements Proposer {
+public record AuthMemory(Proposer next, MemoryAccount account) implements Proposer {
     /** A bcrypt hash in base64. A password can always be changed, but a client may send any text as its hash. */
     private static final int HASH_CHARS_MAX = 80;
 
     @Override
     public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
-        if (grows(request) && users.snapshot().heapBytes() >= bytesMax) {
+        if (grows(request) && account.room() <= 0) {
             completion.fail(EtcdError.TOO_MANY_USERS);
         } else {
             next.propose(request, completion);

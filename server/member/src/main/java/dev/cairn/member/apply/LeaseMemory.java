@@ -1,5 +1,6 @@
 package dev.cairn.member.apply;
 
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.lease.Lessor;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -17,24 +18,33 @@ import java.util.List;
  * lacking, while other leases still do.
  *
  * <p>The last sixteenth of the limit is only for grants and for the first key of a lease, so that locks and elections
- * go on when further keys are refused.
+ * go on when further keys are refused. If other accounts have borrowed the rest of the pool, these requests may
+ * overdraw it by as much.
  */
 public final class LeaseMemory {
     private static final int RESERVE_SHARE = 16;
 
     private final Lessor lessor;
-    private final long bytesMax;
-    private final long furtherKeysBytesMax;
+    private final MemoryAccount account;
+private final long lockBytes;
 
-    public LeaseMemory(Lessor lessor, long bytesMax) {
+    /** Counts all leases in the account, also those that were loaded, or that other members have admitted. */
+    public LeaseMemory(Lessor lessor, MemoryAccount account) {
         this.lessor = lessor;
-        this.bytesMax = bytesMax;
-        this.furtherKeysBytesMax = bytesMax - bytesMax / RESERVE_SHARE;
+        this.account = account;
+        this.lockBytes = account.limit() / RESERVE_SHARE;
+        account.measure(this::bytes);
     }
 
     /** Whether the request may be proposed. At the limit, that is one that adds no lease and no key to a lease. */
     boolean hasRoomFor(InternalRaftRequestOrBuilder request) {
-        if (lessor.heapBytes() + lessor.revocationBytes() < furtherKeysBytesMax) {
+        long wantedBytes = lessor.heapBytes() + lessor.revocationBytes();
+if (wantedBytes < account.reserve() - lockBytes) {
+            return true;
+        }
+        long bytesMax = Math.min(account.limit(), account.capacity() + lockBytes);
+        long furtherKeysBytesMax = bytesMax - lockBytes;
+        if (wantedBytes < furtherKeysBytesMax) {
             return true;
         }
         if (request.hasLeaseGrant()) {
@@ -72,10 +82,6 @@ public final class LeaseMemory {
     }
 
     public long bytes() {
-        return lessor.heapBytes() + Math.min(lessor.revocationBytes(), bytesMax / 2);
-    }
-
-    public long bytesMax() {
-        return bytesMax;
+        return lessor.heapBytes() + Math.min(lessor.revocationBytes(), account.limit() / 2);
     }
 }

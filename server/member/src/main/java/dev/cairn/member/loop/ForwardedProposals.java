@@ -46,6 +46,10 @@ final class ForwardedProposals {
         }
     }
 
+long bytes() {
+return bytes + bytesBeyond;
+}
+
     boolean isEmpty() {
         return waiting.isEmpty();
     }

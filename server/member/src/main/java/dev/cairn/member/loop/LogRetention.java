@@ -1,5 +1,6 @@
 package dev.cairn.member.loop;
 
+import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.raft.MemoryRaftStorage;
@@ -10,8 +11,8 @@ import dev.cairn.raft.message.ConfState;
  * keep up are served from memory: no more than 4 MiB, unless that number is above the default. Slower followers are
  * served from the log's files ({@link LoggedEntries}).
  *
- * <p>If the log exceeds its share of the heap, only the newest entries of the default setting stay. Those go only when
- * entries that are not applied yet fill the log.
+ * <p>If the log exceeds the size of a queue, only the newest entries of the default setting stay. Those go only when
+ * entries that are not applied yet fill the log, or when its memory account is overdrawn.
  *
  * <p>Entries are packed, so that they do not become garbage in the old generation of the heap.
  *
@@ -24,15 +25,17 @@ final class LogRetention {
     private final long retainedEntries;
     private final long compactEvery;
     private final LoopLimits limits;
+private final MemoryAccount memory;
     private final LoggedEntries dropped;
     private long compactedAt;
     private long bytesAfterCompaction;
 
-    LogRetention(MemoryRaftStorage storage, long retainedEntries, LoopLimits limits, LoggedEntries dropped) {
+    LogRetention(MemoryRaftStorage storage, long retainedEntries, LoopLimits limits, MemoryAccount memory, LoggedEntries dropped) {
         this.storage = storage;
         this.retainedEntries = retainedEntries;
         this.compactEvery = Math.max(1, Math.min(retainedEntries, limits.compactEveryEntries()));
         this.limits = limits;
+this.memory = memory;
         this.dropped = dropped;
     }
 
@@ -42,7 +45,7 @@ final class LogRetention {
     }
 
     boolean isFull() {
-        return bytes() > limits.logBytesMax();
+        return bytes() > limits.logBytesMax() || memory.isOverdrawn();
     }
 
     /** The log was replaced by a snapshot at this index. */
@@ -60,7 +63,7 @@ final class LogRetention {
         }
         boolean due =
                 applied - compactedAt >= compactEvery || bytes() - bytesAfterCompaction > limits.compactEveryBytes();
-        if (!due && bytes() <= limits.queueBytesMax()) {
+        if (!due && bytes() <= limits.queueBytesMax() && !memory.isOverdrawn()) {
             return;
         }
         compactedAt = applied;

@@ -1,5 +1,8 @@
 package dev.cairn.member.loop;
 
+import dev.cairn.memory.MemoryCap;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.config.ServerConfig;
 
 /**
@@ -7,7 +10,7 @@ import dev.cairn.config.ServerConfig;
  * draws each component from its seed. Immutable.
  *
  * @param proposalsMax the small requests that wait for the Raft loop, and likewise the large ones
- * @param proposalBytesMax the size of the small ones. Large ones also get half of {@code queueBytesMax}
+ * @param proposalBytesMax the size of either kind. It exceeds what the ports admit, where clients wait instead
  * @param largeBytes the size from which a request is large
  * @param largeWindowBytes the size of a member's large requests that are proposed and not applied
  * @param applyLagMax new requests are refused when more committed entries than this are not applied
@@ -63,12 +66,15 @@ public record LoopLimits(
         int segmentsBehindMax,
         long keptSegmentBytesMax,
         long responseBytesKept) {
-    /** Most sizes are fractions of the heap, so that a small member also slows down before it runs out of memory. */
+    /** Most sizes follow the memory plan, so that a small member also slows down before it runs out of memory. */
     public static LoopLimits forHeap(long heapBytes) {
-        long queueBytesMax = Math.min(256 << 20, heapBytes / 8);
+        MemoryPlan plan = MemoryPlan.ofHeap(heapBytes);
+long queueBytesMax = MemoryCap.LOG_QUEUE.of(heapBytes);
+// The ports may overdraw their account to complete a request, and a proposal is longer than its request.
+long admittedBytes = plan.account(MemoryUse.REQUESTS).limit() + 3 * MemoryCap.REQUEST.of(heapBytes);
         return new LoopLimits(
                 /* proposalsMax= */ 10_000,
-                /* proposalBytesMax= */ Math.min(64 << 20, heapBytes / 4),
+                /* proposalBytesMax= */ admittedBytes,
                 /* largeBytes= */ 64 << 10,
                 /* largeWindowBytes= */ 16 << 20,
                 /* applyLagMax= */ 5000,
@@ -84,11 +90,11 @@ public record LoopLimits(
                 /* inflightMessagesMax= */ 512,
                 /* appendsMax= */ 4096,
                 /* writeBytesMax= */ 16 << 20,
-                /* logBytesMax= */ heapBytes / 16 * 5,
+                /* logBytesMax= */ plan.account(MemoryUse.LOG).limit() - queueBytesMax / 2,
                 /* newestBytesMax= */ Math.min(4 << 20, queueBytesMax / 2),
                 /* compactEveryEntries= */ 1000,
                 /* compactEveryBytes= */ 2 << 20,
-                /* droppedInflightMax= */ (int) Math.max(2, Math.min(16, heapBytes / (32 << 20))),
+                /* droppedInflightMax= */ (int) (MemoryCap.LOG_READ_AHEAD.of(heapBytes) >> 20),
                 /* droppedTermsMax= */ 1024,
                 /* segmentsBehindMax= */ 5,
                 /* keptSegmentBytesMax= */ 2L << 30,

@@ -109,8 +109,7 @@ public final class Proposals implements Proposer {
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         this.limits = limits;
         this.small = new Lane(limits.proposalsMax(), limits.proposalBytesMax(), wake);
-        // Large requests wait here instead of in the log's queue, so they get its share of the heap too.
-        this.large = new Lane(limits.proposalsMax(), limits.proposalBytesMax() + limits.queueBytesMax() / 2, wake);
+        this.large = new Lane(limits.proposalsMax(), limits.proposalBytesMax(), wake);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.cairn.member.loop;
 
+import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.apply.ApplyLoop;
@@ -99,6 +100,9 @@ public final class RaftLoop implements Duty {
     private int ticksSinceMark;
     private volatile boolean overtaken;
 
+/** The size of the log in memory and of the forwarded proposals after the last round. */
+private volatile long heldBytes;
+
     /** The last append response that was sent to a leader. */
     private @Nullable Message lastAcknowledgement;
 
@@ -106,6 +110,7 @@ public final class RaftLoop implements Duty {
      * @param storage the log in memory, which the core reads and only this loop writes
      * @param tickMillis the length of a tick
      * @param retainedEntries how many applied entries stay in memory for slow followers, if there are any
+     * @param memory counts the log in memory, and the entries on their way into it
      * @param dropped the one that the core is configured with
      */
     public RaftLoop(
@@ -116,11 +121,13 @@ public final class RaftLoop implements Duty {
             long tickMillis,
             long retainedEntries,
             LoopLimits limits,
+MemoryAccount memory,
             LoggedEntries dropped,
             long nowNanos) {
-        this.retention = new LogRetention(storage, retainedEntries, limits, dropped);
+        this.retention = new LogRetention(storage, retainedEntries, limits, memory, dropped);
         this.dropped = dropped;
         this.forwarded = new ForwardedProposals(limits, parts.proposals().timeoutNanos());
+memory.measure(() -> heldBytes + parts.inbox().queue().bytes() + parts.log().queue().bytes());
         this.heartbeats = new HeartbeatTimer(raft, parts.status());
         this.memberId = memberId;
         this.raft = raft;
@@ -157,6 +164,7 @@ public final class RaftLoop implements Duty {
             work++;
         }
         heartbeats.publish();
+heldBytes = retention.bytes() + forwarded.bytes();
         parts.reads().applied(parts.apply().appliedIndex());
         return work;
     }

@@ -1,5 +1,9 @@
 package dev.cairn.member.meter;
 
+import dev.cairn.memory.MemoryUse;
+import java.util.List;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.member.apply.LeaseMemory;
 import dev.cairn.member.thread.QueueView;
 import dev.cairn.mvcc.store.MvccStore;
@@ -38,14 +42,26 @@ public final class QueueMetrics {
         }
     }
 
-    public void register(LeaseMemory leases) {
-        registerBudget("leases", leases::bytes, leases.bytesMax());
+    /** All accounts. The standing ones also appear as queues, which the alert and the doctor watch. */
+    public void register(MemoryPlan plan) {
+        for (MemoryUse use : MemoryUse.values()) {
+            if (plan.has(use)) {
+                MemoryAccount account = plan.account(use);
+                metrics.memoryUsedBytes.with(use.label()).setSupplier(account::used);
+                metrics.memoryCapacityBytes.with(use.label()).setSupplier(account::capacity);
+            }
+        }
+        registerStanding("leases", List.of(plan.account(MemoryUse.LEASES)));
+        registerStanding("users", List.of(plan.account(MemoryUse.USERS)));
+        registerStanding("connections", List.of(plan.account(MemoryUse.CONNECTIONS), plan.account(MemoryUse.WATCHERS)));
     }
 
-    /** A share of the heap. */
-    public void registerBudget(String name, LongSupplier bytes, long bytesMax) {
-        metrics.queueBytes.with(name).setSupplier(bytes::getAsLong);
-        metrics.queueBytesMax.with(name).set(bytesMax);
+    /** The queue is full when one of the accounts is. Bursts of other work do not change its limit. */
+    private void registerStanding(String name, List<MemoryAccount> accounts) {
+        LongSupplier used = () -> accounts.stream().mapToLong(MemoryAccount::used).sum();
+        LongSupplier room = () -> accounts.stream().mapToLong(account -> account.capacityAtRest() - account.used()).min().orElseThrow();
+        metrics.queueBytes.with(name).setSupplier(used::getAsLong);
+        metrics.queueBytesMax.with(name).setSupplier(() -> used.getAsLong() + room.getAsLong());
     }
 
     public void register(WatchHub watches) {

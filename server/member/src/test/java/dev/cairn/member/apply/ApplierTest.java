@@ -223,7 +223,7 @@ class ApplierTest {
                 .setKey(bytes("a"))
                 .setRangeEnd(bytes("b"));
         assertThat(member.apply(write)).isEqualTo(EtcdError.NO_SPACE);
-        assertThat(member.store.responseMemory().bytesTaken()).isZero();
+        assertThat(member.store.responseMemory().used()).isZero();
     }
 
     @Test

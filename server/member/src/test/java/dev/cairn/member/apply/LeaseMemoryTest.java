@@ -1,5 +1,8 @@
 package dev.cairn.member.apply;
 
+import dev.cairn.memory.MemoryUse;
+import java.util.List;
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -21,9 +24,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LeaseMemoryTest {
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final Lessor lessor = new Lessor(store, new LessorOptions(1, 0), ExpirySink.NONE, 0);
-    private final LeaseMemory memory = new LeaseMemory(lessor, 1000);
+    private final LeaseMemory memory = limitedTo(1000);
     private final InternalRaftRequest.Builder grant =
             InternalRaftRequest.newBuilder().setLeaseGrant(LeaseGrantRequest.getDefaultInstance());
+
+    private LeaseMemory limitedTo(long bytes) {
+        return new LeaseMemory(lessor, store.memory().withLimit(MemoryUse.LEASES, bytes).account(MemoryUse.LEASES));
+    }
 
     private static PutRequest put(String key, long lease) {
         return PutRequest.newBuilder()
@@ -67,10 +74,28 @@ class LeaseMemoryTest {
         assertThat(memory.bytes()).isZero();
     }
 
+    @Test
+    void shouldKeepRoomForLocksWhenOtherAccountsHaveTakenThePool() throws Exception {
+        MemoryPlan plan = MemoryPlan.ofHeap(1 << 20);
+        LeaseMemory shared = new LeaseMemory(lessor, plan.account(MemoryUse.LEASES));
+        store.setLeases(lessor);
+        for (int lease = 1; lease <= 500; lease++) {
+            lessor.grant(lease, 60, 0);
+        }
+        store.put(put("first", 1));
+        for (MemoryUse other : List.of(MemoryUse.WATCHERS, MemoryUse.CONNECTIONS, MemoryUse.RESPONSES)) {
+            plan.account(other).take(plan.account(other).room());
+        }
+
+        assertThat(shared.hasRoomFor(InternalRaftRequest.newBuilder().setPut(put("further", 1)))).isFalse();
+        assertThat(shared.hasRoomFor(InternalRaftRequest.newBuilder().setPut(put("lock", 2)))).isTrue();
+        assertThat(shared.hasRoomFor(grant)).isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 1000})
     void shouldGrantLeasesBesideManyLeasesWithManyKeys(int keysPerTransaction) throws Exception {
-        LeaseMemory roomy = new LeaseMemory(lessor, 400_000);
+        LeaseMemory roomy = limitedTo(400_000);
         store.setLeases(lessor);
         for (int lease = 1; lease <= 20; lease++) {
             lessor.grant(lease, 60, 0);
@@ -89,7 +114,7 @@ class LeaseMemoryTest {
 
     @Test
     void shouldKeepRoomForLocksWhenFurtherKeysAreRefused() throws Exception {
-        LeaseMemory roomy = new LeaseMemory(lessor, 100_000);
+        LeaseMemory roomy = limitedTo(100_000);
         store.setLeases(lessor);
         int key = 0;
         do {
@@ -117,7 +142,7 @@ class LeaseMemoryTest {
 
     @Test
     void shouldRefuseOnlyTheKeysOfALeaseThatCouldNotBeRevoked() throws Exception {
-        LeaseMemory roomy = new LeaseMemory(lessor, 100_000);
+        LeaseMemory roomy = limitedTo(100_000);
         store.setLeases(lessor);
         lessor.grant(1, 60, 0);
         lessor.grant(2, 60, 0);

@@ -1,5 +1,6 @@
 package dev.cairn.member.apply;
 
+import dev.cairn.memory.MemoryUse;
 import static dev.cairn.member.apply.ApplyFixture.grant;
 import static dev.cairn.member.apply.ApplyFixture.put;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,7 +24,7 @@ class StoreAdmissionTest {
     private final List<EtcdError> refusals = new ArrayList<>();
     private final StoreAdmission admission = new StoreAdmission(
             new BackendQuota(1000, () -> member.bytesInUse),
-            new LeaseMemory(member.lessor, 1),
+            new LeaseMemory(member.lessor, member.store.memory().withLimit(MemoryUse.LEASES, 1).account(MemoryUse.LEASES)),
             member.alarms,
             (request, completion) -> {
                 proposed.add(request);

@@ -1,5 +1,7 @@
 package dev.cairn.member.loop;
 
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryPlan;
 import com.google.protobuf.ByteString;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
@@ -161,7 +163,7 @@ public final class MemberLoops {
                 parts,
                 TICK_MILLIS,
                 setup.retainedEntries,
-                setup.limits,
+                setup.limits, MemoryPlan.ofHeap(512L << 20).account(MemoryUse.LOG),
                 dropped,
                 setup.nowNanos);
     }

@@ -1,5 +1,6 @@
 package dev.cairn.storage.snapshot;
 
+import dev.cairn.memory.MemoryCap;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -27,12 +28,9 @@ import java.util.List;
  * that names the file and the place.
  */
 public final class DatabaseFile implements TableSource, AutoCloseable {
-    /**
-     * The largest value of a pair: an eighth of the heap, at least 16 MiB, which is far more than etcd accepts in a
-     * request.
-     */
+    /** The largest value of a pair, which is far more than etcd accepts in a request. */
     static final int PAIR_BYTES_MAX = (int) Math.min(
-            BoltFile.VALUE_BYTES_MAX, Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
+            BoltFile.VALUE_BYTES_MAX, MemoryCap.LOADED_VALUE.of(Runtime.getRuntime().maxMemory()));
 
     private static final int DIGEST_BYTES = 32;
 

@@ -1,12 +1,13 @@
 package dev.cairn.v2.http;
 
+import dev.cairn.mvcc.ResponseShare;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseMemory;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -46,8 +47,8 @@ public final class MemberV3Store implements V3Store {
     /** The maximum length of a response with more than one key. */
     private static final int PAGE_BYTES_MAX = 4 << 20;
 
-    private final ResponseMemory responses;
-    private final ResponseMemory.Share held;
+    private final MemoryAccount responses;
+    private final ResponseShare held;
     private final MemberCalls calls;
     private final MemberStatus status;
     private final Executor callbacks;
@@ -64,9 +65,9 @@ public final class MemberV3Store implements V3Store {
             Executor callbacks,
             Executor readers,
             AuditLog audit,
-            ResponseMemory responses) {
+            MemoryAccount responses) {
         this.responses = responses;
-        this.held = responses.share();
+        this.held = ResponseShare.urgent(responses);
         this.audit = audit;
         this.calls = calls;
         this.status = status;
@@ -76,7 +77,7 @@ public final class MemberV3Store implements V3Store {
 
     @Override
     public CompletionStage<RangeResponse> range(RangeRequest request) {
-        ResponseMemory.Share memory = responses.share();
+        ResponseShare memory = ResponseShare.urgent(responses);
         int bytesMax = request.getLimit() == 1 ? Integer.MAX_VALUE : PAGE_BYTES_MAX;
         MethodDescriptor<RangeRequest, Optional<RangeResponse>> method = KVGrpc.getRangeMethod().toBuilder(
                         KVGrpc.getRangeMethod().getRequestMarshaller(), new BoundedMarshaller(bytesMax, memory))
@@ -105,7 +106,7 @@ public final class MemberV3Store implements V3Store {
      *
      * @param memory reserves the length of the response
      */
-    private record BoundedMarshaller(int bytesMax, ResponseMemory.Share memory)
+    private record BoundedMarshaller(int bytesMax, ResponseShare memory)
             implements MethodDescriptor.Marshaller<Optional<RangeResponse>> {
         @Override
         public Optional<RangeResponse> parse(InputStream encoded) {
