@@ -1,6 +1,7 @@
 package dev.cairn.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.HeldHistory;
 import dev.cairn.watch.Watcher.State;
 import java.util.ArrayDeque;
@@ -27,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * A watcher that reads the log does not exceed {@code revisionBytesMax} either: it gets a longer revision as a
  * {@link LongRevision}. That is appended regardless of the budget, in place of the events that it has just released.
  *
- * <p>While all streams together hold more than the hub's budget, one whose transport is not ready exceeds its own by
- * nothing.
+ * <p>All backlogs are counted in the account for events. While that is full, a stream whose transport is not ready gets
+ * no events, and the others have a small part of their budget. So clients that do not read cannot exceed the account,
+ * however many they are, and cannot stop those that read.
  *
  * <p>Each response with events lets {@code resumedPerResponse} parked watchers read again, those that have waited
  * longest. So the attempts that find no room are in proportion to what is sent, even if a revision fits for only one
@@ -64,11 +66,12 @@ final class Backlog {
      */
     private static final int RESERVED_FRACTION = 4;
 
-    /** Every stream may always use its budget divided by this, however much all streams hold together. */
-    private static final int GUARANTEED_FRACTION = 16;
+    /** While the account is full, a stream's budget is divided by this. */
+    private static final int REDUCED_FRACTION = 16;
 
     /**
-     * A stream reports its charge to the hub whenever it has changed by more than the stream's budget divided by this.
+     * A stream that keeps up updates the account, which all threads share, only when its charge has changed by more
+     * than its budget divided by this.
      */
     private static final int REPORTED_FRACTION = 64;
 
@@ -113,6 +116,7 @@ final class Backlog {
     private final Runnable drain;
     private final WatchOptions options;
     private final WatchCounters counters;
+    private final MemoryAccount memory;
     private final LongConsumer overdraft;
 
     private final Object lock = new Object();
@@ -135,7 +139,7 @@ final class Backlog {
     @GuardedBy("lock")
     private long chargedBytes;
 
-    /** The part of the charged bytes that was reported to the hub. */
+    /** The part of the charged bytes that is counted in the account. */
     @GuardedBy("lock")
     private long reportedBytes;
 
@@ -176,7 +180,8 @@ final class Backlog {
      * @param drain the task that the executor runs when there is something to send
      * @param overdraft {@link CatchUp#overdraw}
      */
-    Backlog(WatchOutput output, Runnable drain, WatchOptions options, WatchCounters counters, LongConsumer overdraft) {
+    Backlog(WatchOutput output, Runnable drain, WatchOptions options, WatchCounters counters, MemoryAccount memory, LongConsumer overdraft) {
+        this.memory = memory;
         this.overdraft = overdraft;
         this.output = output;
         this.drain = drain;
@@ -447,6 +452,7 @@ final class Backlog {
     void block() {
         synchronized (lock) {
             blocked = true;
+            report();
             repay();
         }
     }
@@ -494,7 +500,6 @@ final class Backlog {
             if (pending == null || pending.size() < sent) {
                 throw new IllegalStateException("watcher " + watcher.id + " has sent more than was pending");
             }
-            int before = pending.size();
             for (int i = 0; i < sent; i++) {
                 Slot slot = pending.removeFirst();
                 if (slot.event.revision() == watcher.tailRevision) {
@@ -502,7 +507,7 @@ final class Backlog {
                 }
                 release(watcher, slot);
             }
-            if (pending.isEmpty() && before > options.limits().keptQueueEvents()) {
+            if (pending.isEmpty()) {
                 watcher.pending = null;
             }
             watcher.progressDue = false;
@@ -704,7 +709,7 @@ final class Backlog {
         if (isLong) {
             watcher.longRevision = revision;
         }
-        if (isLong || (isFullFor(watcher) && !isAlone) || wouldOverdraw(event)) {
+        if (isLong || (isFullFor(watcher) && !isAlone) || (blocked && isHubFull())) {
             releaseTail(watcher);
             watcher.next = revision;
             return false;
@@ -741,6 +746,9 @@ final class Backlog {
         for (; pending != null && watcher.tailEvents > 0; watcher.tailEvents--) {
             release(watcher, pending.removeLast());
         }
+        if (pending != null && pending.isEmpty()) {
+            watcher.pending = null;
+        }
     }
 
     @GuardedBy("lock")
@@ -748,12 +756,6 @@ final class Backlog {
         long budget = budgetBytes();
         long reserve = budget / RESERVED_FRACTION;
         return chargedBytes > (watcher.pendingBytes < reserve ? budget : budget - reserve);
-    }
-
-    /** An event may exceed the budget, but not while memory is short and the client could not take it anyway. */
-    @GuardedBy("lock")
-    private boolean wouldOverdraw(SharedEvent event) {
-        return blocked && isHubFull() && chargedBytes + event.cost() > budgetBytes();
     }
 
     @GuardedBy("lock")
@@ -779,22 +781,32 @@ final class Backlog {
     @GuardedBy("lock")
     private void charge(long bytes) {
         chargedBytes += bytes;
-        long change = chargedBytes - reportedBytes;
-        if (Math.abs(change) > options.streamBudgetBytes() / REPORTED_FRACTION || chargedBytes == 0) {
-            reportedBytes = chargedBytes;
-            counters.chargedBytes.addAndGet(change);
+        long change = Math.abs(chargedBytes - reportedBytes);
+        if (blocked || chargedBytes == 0 || change > options.streamBudgetBytes() / REPORTED_FRACTION) {
+            report();
         }
+    }
+
+    @GuardedBy("lock")
+    private void report() {
+        if (chargedBytes > reportedBytes) {
+            memory.take(chargedBytes - reportedBytes);
+        } else if (chargedBytes < reportedBytes) {
+            memory.release(reportedBytes - chargedBytes);
+        }
+        reportedBytes = chargedBytes;
     }
 
     @GuardedBy("lock")
     private long budgetBytes() {
         long budget = options.streamBudgetBytes();
-        return isHubFull() ? budget / GUARANTEED_FRACTION : budget;
+        return isHubFull() ? budget / REDUCED_FRACTION : budget;
     }
 
     @GuardedBy("lock")
     private boolean isHubFull() {
-        return counters.chargedBytes.get() > options.hubBudgetBytes();
+        long used = memory.used();
+        return used > options.hubBudgetBytes() || (used > memory.reserve() && memory.room() < 0);
     }
 
     @GuardedBy("lock")
@@ -836,7 +848,7 @@ final class Backlog {
     }
 
     private static boolean hasPending(Watcher watcher) {
-        return watcher.pending != null && !watcher.pending.isEmpty();
+        return watcher.pending != null;
     }
 
     @GuardedBy("lock")

@@ -1,5 +1,6 @@
 package dev.cairn.watch;
 
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.HeldHistory;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.RevisionLog;
@@ -59,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CatchUp {
     /** A watcher that reads the log. */
-    static final class Reader extends RangeIndex.Entry {
+    static final class Reader extends RangeIndex.Entry<Reader> {
         private final Watcher watcher;
         private long next;
 
@@ -73,7 +74,7 @@ final class CatchUp {
         private boolean stopped;
 
         private Reader(Watcher watcher, long next) {
-            super(watcher.range());
+            super(watcher);
             this.watcher = watcher;
             this.next = next;
         }
@@ -94,10 +95,12 @@ final class CatchUp {
 
     /**
      * Bytes that passes have given to streams beyond all budgets, and that the streams' executors have not looked at
-     * yet. No pass runs while they exceed the hub's budget, so reading cannot outrun the transport, which has a limit
-     * of its own.
+     * yet. No pass runs while they exceed {@link #overdraftMax}, so reading cannot outrun the transport. Passes cannot
+     * wait for room in the account instead, because clients that do not read may keep that full.
      */
     private final AtomicLong overdraft = new AtomicLong();
+
+    private final long overdraftMax;
 
     private final RangeIndex<Reader> index = new RangeIndex<>();
     private final TreeMap<Long, List<Reader>> readersByRevision = new TreeMap<>();
@@ -126,10 +129,12 @@ final class CatchUp {
             PreviousValues previousValues,
             EventPublisher publisher,
             WatchOptions options,
+            MemoryAccount memory,
             Runnable wakeUp) {
+        this.overdraftMax = Math.min(options.hubBudgetBytes(), memory.reserve());
         this.longRevisions = new LongRevisions(log, previousValues, options.limits(), this::submit);
         this.log = log;
-        this.passes = new PassReader(log, options);
+        this.passes = new PassReader(log, options, options.hubBudgetWithin(memory));
         this.publisher = publisher;
         this.options = options;
         this.wakeUp = wakeUp;
@@ -151,7 +156,7 @@ final class CatchUp {
     /** Adds to the overdraft, or repays it if negative. Any thread. */
     void overdraw(long bytes) {
         long after = overdraft.addAndGet(bytes);
-        if (after <= options.hubBudgetBytes() && after - bytes > options.hubBudgetBytes()) {
+        if (after <= overdraftMax && after - bytes > overdraftMax) {
             wakeUp.run();
         }
     }
@@ -169,7 +174,7 @@ final class CatchUp {
     /** Runs one pass, and one step of measuring a long revision. */
     int doWork() {
         int done = longRevisions.doWork() + admit();
-        if (readersByRevision.isEmpty() || overdraft.get() > options.hubBudgetBytes()) {
+        if (readersByRevision.isEmpty() || overdraft.get() > overdraftMax) {
             return done;
         }
         long compacted = log.compactedRevision();

@@ -92,18 +92,20 @@ final class EventPublisher {
     /** Marks the watchers for which this part of a long revision has events. */
     void markPart(List<Event> events) {
         // The watchers of a range are examined once for puts and once for deletions, not for each event.
-        Set<List<Watcher>> afterPut = Collections.newSetFromMap(new IdentityHashMap<>());
-        Set<List<Watcher>> afterDelete = Collections.newSetFromMap(new IdentityHashMap<>());
+        Set<Watcher> afterPut = Collections.newSetFromMap(new IdentityHashMap<>());
+        Set<Watcher> afterDelete = Collections.newSetFromMap(new IdentityHashMap<>());
         synchronized (lock) {
             List<Watcher> marked = touchedByLong == null ? new ArrayList<>() : touchedByLong;
             touchedByLong = marked;
             for (Event event : events) {
-                index.forEachGroup(event.key(), group -> {
-                    if ((event.delete() ? afterDelete : afterPut).add(group)) {
+                index.forEachGroup(event.key(), first -> {
+                    if ((event.delete() ? afterDelete : afterPut).add(first)) {
                         SharedEvent shared = new SharedEvent(event);
-                        group.stream()
-                                .filter(watcher -> watcher.wants(shared))
-                                .forEach(watcher -> touch(watcher, marked));
+                        RangeIndex.forEachInGroup(first, watcher -> {
+                            if (watcher.wants(shared)) {
+                                touch(watcher, marked);
+                            }
+                        });
                     }
                 });
             }

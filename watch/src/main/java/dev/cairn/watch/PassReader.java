@@ -22,12 +22,14 @@ final class PassReader {
 
     private final RevisionLog log;
     private final WatchOptions options;
+    private final long keptBytesMax;
     private @Nullable Pass kept;
 
     /** What the current pass may still add; negative if it is too large to be kept. */
     private long roomBytes;
 
-    PassReader(RevisionLog log, WatchOptions options) {
+    PassReader(RevisionLog log, WatchOptions options, long hubBudgetBytes) {
+        this.keptBytesMax = hubBudgetBytes / KEPT_FRACTION;
         this.log = log;
         this.options = options;
     }
@@ -40,7 +42,7 @@ final class PassReader {
             return kept.next;
         }
         List<SharedEvent> events = new ArrayList<>();
-        roomBytes = options.hubBudgetBytes() / KEPT_FRACTION;
+        roomBytes = keptBytesMax;
         RevisionLog.EventSink keeping = event -> {
             SharedEvent shared = new SharedEvent(event);
             roomBytes -= shared.cost();

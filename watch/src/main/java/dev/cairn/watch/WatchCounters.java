@@ -1,7 +1,6 @@
 package dev.cairn.watch;
 
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The counters of the hub and its streams. Thread-safe. */
@@ -10,7 +9,4 @@ final class WatchCounters {
     final AtomicInteger watchers = new AtomicInteger();
     final AtomicInteger slowWatchers = new AtomicInteger();
     final LongAdder eventsSent = new LongAdder();
-
-    /** Bytes charged to all backlogs together, as last reported by each. */
-    final AtomicLong chargedBytes = new AtomicLong();
 }

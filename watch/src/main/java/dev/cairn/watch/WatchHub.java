@@ -1,5 +1,9 @@
 package dev.cairn.watch;
 
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.EventListener;
 import dev.cairn.mvcc.RevisionLog;
@@ -24,6 +28,8 @@ import java.util.function.LongUnaryOperator;
 public final class WatchHub implements EventListener {
     private final RevisionLog log;
     private final WatchOptions options;
+    private final MemoryAccount eventMemory;
+    private final WatcherAdmission admission;
     private final WatchCounters counters = new WatchCounters();
 
     /** The open streams by number, so that every iteration has the same order. */
@@ -43,14 +49,16 @@ public final class WatchHub implements EventListener {
      * @param wakeUp wakes the thread that calls {@link #doWork}; any thread may run it
      */
     public WatchHub(
-            RevisionLog log, WatchOptions options, HeaderSource headers, LongUnaryOperator chance, Runnable wakeUp) {
+            RevisionLog log, WatchOptions options, MemoryPlan memory, HeaderSource headers, LongUnaryOperator chance, Runnable wakeUp) {
         this.log = log;
         this.options = options;
+        this.eventMemory = memory.account(MemoryUse.EVENTS);
+        this.admission = new WatcherAdmission(memory);
         this.wakeUp = wakeUp;
         this.format = new ResponseFormat(headers);
         this.previousValues = new PreviousValues(log, options.limits());
         this.publisher = new EventPublisher(log, options);
-        this.catchUp = new CatchUp(log, previousValues, publisher, options, wakeUp);
+        this.catchUp = new CatchUp(log, previousValues, publisher, options, eventMemory, wakeUp);
         this.ticks = new ProgressTicks(options.progressNotifyIntervalNanos(), chance, streams.values());
     }
 
@@ -65,6 +73,11 @@ public final class WatchHub implements EventListener {
             stream.stopLater();
         }
         return stream;
+    }
+
+    /** The server asks here for {@link WatchStream#bytesToCreate} before it passes a create request to a stream. */
+    public WatcherAdmission admission() {
+        return admission;
     }
 
     @Override
@@ -152,7 +165,7 @@ public final class WatchHub implements EventListener {
 
     /** The number of pending bytes beyond which each stream may use only a small part of its budget. */
     public long bytesPendingMax() {
-        return options.hubBudgetBytes();
+        return options.hubBudgetWithin(eventMemory);
     }
 
     /** The number of pending bytes in all streams, counted once for each stream. */
@@ -172,6 +185,10 @@ public final class WatchHub implements EventListener {
 
     WatchOptions options() {
         return options;
+    }
+
+    MemoryAccount eventMemory() {
+        return eventMemory;
     }
 
     WatchCounters counters() {

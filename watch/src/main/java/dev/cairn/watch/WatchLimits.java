@@ -6,7 +6,6 @@ package dev.cairn.watch;
  *
  * @param revisionBytesMax for a watcher that reads the log, the events of one revision are kept only up to this size,
  *     or up to the stream's budget if that is larger
- * @param keptQueueEvents pending queues that grew beyond this size are released once they are empty
  * @param resumedPerResponse the parked watchers that each response lets read again. With two, watchers that share their
  *     events resume together once half of them have sent
  * @param admissionsMax the watchers that begin to catch up in one turn
@@ -24,7 +23,6 @@ package dev.cairn.watch;
  */
 public record WatchLimits(
         long revisionBytesMax,
-        int keptQueueEvents,
         int resumedPerResponse,
         int admissionsMax,
         int handOverReadersMax,
@@ -39,7 +37,6 @@ public record WatchLimits(
         int removalsMax) {
     public static final WatchLimits DEFAULT = new WatchLimits(
             /* revisionBytesMax= */ 4 << 20,
-            /* keptQueueEvents= */ 64,
             /* resumedPerResponse= */ 2,
             /* admissionsMax= */ 4096,
             /* handOverReadersMax= */ 64,

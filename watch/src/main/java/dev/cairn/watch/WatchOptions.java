@@ -1,5 +1,7 @@
 package dev.cairn.watch;
 
+import dev.cairn.memory.MemoryAccount;
+
 /**
  * The limits of watches. Immutable.
  *
@@ -9,8 +11,7 @@ package dev.cairn.watch;
  * @param responseBytesMax the size at which a response ends at the next revision, even if more events are pending
  * @param responseRevisionsMax the maximum number of revisions in a response
  * @param streamBudgetBytes how much memory one stream may use before its watchers go back to reading the log
- * @param hubBudgetBytes how much memory all streams together may use before each is limited to a small part of its
- *     budget
+ * @param hubBudgetBytes how much memory all streams together may use, however much room the memory plan has
  * @param passEventsMax the maximum number of events that one pass over the log reads
  * @param passBytesMax the maximum size of the key-values that one pass over the log reads
  * @param recentEventsMax how many of the newest events stay in memory for watchers that have almost caught up
@@ -46,19 +47,23 @@ public record WatchOptions(
     }
 
     /** The limits of a server that accepts requests of at most {@code maxRequestBytes}. */
-    public static WatchOptions of(long progressNotifyIntervalNanos, int maxRequestBytes, long heapBytes) {
+    public static WatchOptions of(long progressNotifyIntervalNanos, int maxRequestBytes) {
         return new WatchOptions(
                 progressNotifyIntervalNanos,
                 (int) Math.min(Integer.MAX_VALUE, (long) maxRequestBytes + MESSAGE_OVERHEAD_BYTES),
                 1 << 20,
                 1000,
                 1 << 20,
-                Math.min(64 << 20, heapBytes / 8),
+                64 << 20,
                 1000,
                 1 << 20,
                 1024,
                 1 << 20,
                 WatchLimits.DEFAULT);
+    }
+
+    long hubBudgetWithin(MemoryAccount events) {
+        return Math.min(hubBudgetBytes, events.limit());
     }
 
     private static void atLeastOne(long value, String name) {

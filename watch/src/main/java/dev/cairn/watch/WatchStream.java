@@ -8,9 +8,9 @@ import dev.cairn.watch.Backlog.Delivery;
 import dev.cairn.watch.Watcher.State;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +28,14 @@ public final class WatchStream {
     /** The watch id with which a client lets the server choose one. */
     private static final long AUTOMATIC_WATCH_ID = 0;
 
-    /** The heap of a watcher with its entry in the index, without its keys. */
-    private static final int WATCHER_BYTES = 384;
+    /** The heap of a watcher of one key with its entries in the indexes, without the bytes of the key. */
+    public static final int WATCHER_BYTES = 256;
+
+    /** What a watcher of an interval takes in addition, without the bytes of its end. */
+    private static final int INTERVAL_BYTES = 64;
+
+    /** The heap of a stream and its backlog. Each waiting lock and each wait of the v2 API has its own. */
+    private static final int STREAM_BYTES = 1536;
 
     private static final long NO_TICK = Long.MAX_VALUE;
 
@@ -49,7 +55,9 @@ public final class WatchStream {
     private final Backlog backlog;
     private final ConfinementCheck confinement = new ConfinementCheck();
 
-    private final Map<Long, Watcher> watchers = new HashMap<>();
+    /** A tree, because a hash table would keep its size after the watchers are cancelled. */
+    private final Map<Long, Watcher> watchers = new TreeMap<>();
+
     private long nextId;
     private long watcherBytes;
 
@@ -93,7 +101,7 @@ public final class WatchStream {
         this.number = number;
         this.output = output;
         this.backlog =
-                new Backlog(output, this::drainAsScheduled, hub.options(), hub.counters(), hub.catchUp()::overdraw);
+                new Backlog(output, this::drainAsScheduled, hub.options(), hub.counters(), hub.eventMemory(), hub.catchUp()::overdraw);
     }
 
     /**
@@ -132,7 +140,7 @@ public final class WatchStream {
 
     /**
      * Whether there is room for the response to one more request. The server requests the next message from the
-     * transport only then. After false, it checks again after {@link #onReady}.
+     * transport only then. After false, it checks again after {@link #onReady} and after each task of the stream.
      */
     public boolean acceptsRequests() {
         return controlResponses.size() + progress.size() < limits.controlResponsesMax();
@@ -144,12 +152,21 @@ public final class WatchStream {
 
     /** The heap that the watchers take, without their events. */
     public long watcherBytes() {
-        return watcherBytes;
+        return watchers.isEmpty() ? 0 : STREAM_BYTES + watcherBytes;
+    }
+
+    /** By how much {@link #watcherBytes} grows if the request creates a watcher. */
+    public long bytesToCreate(WatchCreateRequest request) {
+        return bytesOf(rangeOf(request)) + (watchers.isEmpty() ? STREAM_BYTES : 0);
     }
 
     private static long bytesOf(KeyRange range) {
-        ByteString end = range.end();
-        return (long) WATCHER_BYTES + range.start().size() + (end == null ? 0 : end.size());
+        long ofKey = (long) WATCHER_BYTES + range.start().size();
+        return range.isSingle() ? ofKey : ofKey + INTERVAL_BYTES + range.rangeEnd().size();
+    }
+
+    private static KeyRange rangeOf(WatchCreateRequest request) {
+        return KeyRange.of(request.getKey().isEmpty() ? LEAST_KEY : request.getKey(), request.getRangeEnd());
     }
 
     /** The transport is ready for responses again. */
@@ -218,7 +235,7 @@ public final class WatchStream {
             refuse(COMPACTED);
             return;
         }
-        KeyRange range = KeyRange.of(request.getKey().isEmpty() ? LEAST_KEY : request.getKey(), request.getRangeEnd());
+        KeyRange range = rangeOf(request);
         if (range.isEmpty()) {
             refuse(EMPTY_RANGE);
             return;

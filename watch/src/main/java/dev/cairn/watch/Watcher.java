@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * One watcher: its request and its cursor. The final fields are immutable. The other fields are guarded by the stream's
  * {@link Backlog}, or confined to the stream's executor or the catch-up thread, as marked.
  */
-final class Watcher extends RangeIndex.Entry {
+final class Watcher extends RangeIndex.Entry<Watcher> {
     /**
      * Determines where the watcher gets its events from.
      *
@@ -62,6 +62,7 @@ final class Watcher extends RangeIndex.Entry {
     /** The cost of the pending events, including those that other watchers reference too. */
     long pendingBytes;
 
+    /** Null while nothing is pending, because an empty queue would add a quarter to an idle watcher. */
     @Nullable
     ArrayDeque<Backlog.Slot> pending;
 
@@ -127,7 +128,7 @@ final class Watcher extends RangeIndex.Entry {
 
     /** Whether the event is in the watcher's range and passes its filters. */
     boolean matches(SharedEvent event) {
-        return wants(event) && range().contains(event.event().key());
+        return wants(event) && contains(event.event().key());
     }
 
     /** Watchers with equal selections get the same bytes for a revision. */

@@ -3,6 +3,7 @@ package dev.cairn.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.RevisionLog;
 import dev.cairn.mvcc.StoreOptions;
@@ -113,7 +114,7 @@ class CatchUpTest {
 
     private void catchUp(RevisionLog history) {
         WatchHub hub =
-                new WatchHub(history, WatchOptions.of(1, 1 << 20, 1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+                new WatchHub(history, WatchOptions.of(1, 1 << 20), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
         WatchStream stream = hub.open(output);
         for (String prefix : List.of("a", "b")) {
             stream.onRequest(WatchRequest.newBuilder()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
@@ -25,7 +26,7 @@ class CompactedWhileSentTest {
 
     private final MemoryRevisionLog log = new MemoryRevisionLog();
     private final WatchHub hub = new WatchHub(
-            log, WatchOptions.of(Long.MAX_VALUE / 2, 1536 << 10, 1L << 30), new FixedHeaders(), bound -> 0, () -> {});
+            log, WatchOptions.of(Long.MAX_VALUE / 2, 1536 << 10), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<EncodedResponse> sent = new ArrayDeque<>();
     private final WatchStream stream = hub.open(new Output());

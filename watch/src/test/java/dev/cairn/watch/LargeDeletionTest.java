@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.EventListener;
@@ -38,14 +39,14 @@ class LargeDeletionTest {
             .withFlush(1, 10, 1 << 20)
             .withClock(() -> this.now)
             .withoutCompression());
-    private final WatchOptions usual = WatchOptions.of(Long.MAX_VALUE / 2, 1536 << 10, 1L << 30);
+    private final WatchOptions usual = WatchOptions.of(Long.MAX_VALUE / 2, 1536 << 10);
     private final WatchHub hub = new WatchHub(
             store,
             Records.with(
                     Records.with(usual, "streamBudgetBytes", 10_000L),
                     "limits",
                     Records.with(usual.limits(), "revisionBytesMax", 10_000L)),
-            new FixedHeaders(),
+            MemoryPlan.ofHeap(1 << 30), new FixedHeaders(),
             bound -> 0,
             () -> {});
     private final Queue<Runnable> tasks = new ArrayDeque<>();

@@ -3,6 +3,9 @@ package dev.cairn.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.Event;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
@@ -35,7 +38,7 @@ class SlowConsumerTest {
     private final MemoryRevisionLog log = new MemoryRevisionLog();
     private final WatchOptions options = new WatchOptions(
             1, 1 << 20, 64 << 10, 1000, STREAM_BUDGET, HUB_BUDGET, 1000, 1 << 20, 1024, 1 << 20, WatchLimits.DEFAULT);
-    private final WatchHub hub = new WatchHub(log, options, new FixedHeaders(), bound -> 0, () -> {});
+    private final WatchHub hub = new WatchHub(log, options, MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
 
     @Test
     void shouldKeepNoMoreThanTheBudgetAndLoseNothing() {
@@ -103,6 +106,33 @@ class SlowConsumerTest {
                 .isGreaterThan(HUB_BUDGET / 2)
                 .isLessThan(HUB_BUDGET + streams * (STREAM_BUDGET / 16 + ONE_EVENT));
         assertThat(hub.slowWatchers()).isEqualTo(streams);
+    }
+
+    @Test
+    void shouldKeepAnyNumberOfBlockedStreamsWithinTheAccountAndServeTheOthers() {
+        MemoryPlan plan = MemoryPlan.ofHeap(64 << 20);
+        MemoryAccount account = plan.account(MemoryUse.EVENTS);
+        WatchHub small = new WatchHub(log, WatchOptions.of(1, 1 << 20), plan, new FixedHeaders(), bound -> 0, () -> {});
+        List<WatchStream> blocked = new ArrayList<>();
+        for (int i = 0; i < 2000; i++) {
+            ManualOutput output = new ManualOutput();
+            output.setWindow(1);
+            blocked.add(small.open(output));
+            blocked.get(i).onRequest(watch("key", false));
+        }
+        ManualOutput reader = new ManualOutput();
+        small.open(reader).onRequest(watch("key", false));
+
+        for (int i = 0; i < 100; i++) {
+            List<Event> events = log.write(List.of(Change.put("key", "x".repeat(500))));
+            small.onEvents(log.currentRevision(), events);
+        }
+        runUntilIdle(small, reader);
+
+        assertThat(reader.take()).flatMap(WatchResponse::getEventsList).hasSize(100);
+        assertThat(small.bytesPending()).isEqualTo(account.used()).isLessThan(account.limit() + 2 * ONE_EVENT);
+        blocked.forEach(WatchStream::close);
+        assertThat(account.used()).isZero();
     }
 
     @Test
@@ -232,7 +262,7 @@ class SlowConsumerTest {
     @Test
     void shouldReadALargeRevisionOnceForAllWatchers() {
         WatchHub roomy =
-                new WatchHub(log, WatchOptions.of(1, 1 << 20, 1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+                new WatchHub(log, WatchOptions.of(1, 1 << 20), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
         ManualOutput output = new ManualOutput();
         WatchStream stream = roomy.open(output);
         for (int i = 0; i < 200; i++) {
@@ -252,7 +282,7 @@ class SlowConsumerTest {
     @ValueSource(ints = {30, 40, 60})
     void shouldNotStarveALightWatcherBehindAHeavyOne(int writesPerStep) {
         WatchHub roomy =
-                new WatchHub(log, WatchOptions.of(1, 1 << 20, 1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+                new WatchHub(log, WatchOptions.of(1, 1 << 20), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
         ManualOutput output = new ManualOutput();
         WatchStream stream = roomy.open(output);
         for (String key : List.of("lease", "pod")) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.Revision;
@@ -153,7 +154,7 @@ class WatchModelTest {
                     1 + random.nextInt(20),
                     1 + random.nextInt(10_000),
                     WatchLimits.DEFAULT);
-            hub = new WatchHub(log, options, new FixedHeaders(), random::nextLong, () -> {});
+            hub = new WatchHub(log, options, MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), random::nextLong, () -> {});
             log.betweenEvents(this::drainSomewhere);
             for (int i = 0; i < 1 + random.nextInt(4); i++) {
                 clients.add(new Client(hub));

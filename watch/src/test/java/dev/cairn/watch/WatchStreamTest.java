@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
@@ -26,8 +27,8 @@ class WatchStreamTest {
     private final MemoryRevisionLog log = new MemoryRevisionLog();
     private WatchHub hub = new WatchHub(
             log,
-            WatchOptions.of(TimeUnit.MINUTES.toNanos(10), 1536 << 10, 1L << 30),
-            new FixedHeaders(),
+            WatchOptions.of(TimeUnit.MINUTES.toNanos(10), 1536 << 10),
+            MemoryPlan.ofHeap(1 << 30), new FixedHeaders(),
             bound -> 0,
             () -> {});
     private ManualOutput output = new ManualOutput();
@@ -662,7 +663,7 @@ class WatchStreamTest {
     }
 
     private void reopen(WatchOptions options) {
-        hub = new WatchHub(log, options, new FixedHeaders(), bound -> 0, () -> wakeUps++);
+        hub = new WatchHub(log, options, MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> wakeUps++);
         output = new ManualOutput();
         stream = hub.open(output);
     }

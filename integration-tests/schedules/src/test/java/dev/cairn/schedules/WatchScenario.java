@@ -70,7 +70,7 @@ final class WatchScenario implements HeaderSource {
                 1 << 10,
                 longRevisions ? Records.with(WatchLimits.DEFAULT, "revisionBytesMax", 1L) : WatchLimits.DEFAULT);
         DutyThread watch = new DutyThread(schedule.threads, "watch", Explorer::report);
-        WatchHub hub = new WatchHub(store, options, this, bound -> 0, watch::wake);
+        WatchHub hub = new WatchHub(store, options, store.memory(), this, bound -> 0, watch::wake);
         store.setListener(hub);
         watch.start(List.of(Schedule.untimed(hub::doWork, () -> nowNanos)));
         ExecutorService loop = schedule.newLoop("io");

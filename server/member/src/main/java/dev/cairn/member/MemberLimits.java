@@ -22,7 +22,7 @@ public record MemberLimits(
         return new MemberLimits(
                 LoopLimits.forHeap(heapBytes),
                 LeaseLimits.DEFAULT,
-                WatchOptions.of(progressNanos, config.maxRequestBytes(), heapBytes),
+                WatchOptions.of(progressNanos, config.maxRequestBytes()),
                 /* fileSlackBytes= */ 8 << 20);
     }
 }

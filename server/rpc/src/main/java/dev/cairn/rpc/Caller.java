@@ -1,6 +1,5 @@
 package dev.cairn.rpc;
 
-import dev.cairn.http2.RequestMemory;
 import dev.cairn.member.access.Credentials;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.gateway.HttpOrigin;
@@ -41,14 +40,11 @@ public final class Caller {
 
     private final @Nullable SocketAddress connection;
 
-    private final RequestMemory.@Nullable Share memory;
-
     Caller(Credentials credentials) {
-        this(credentials, null, null);
+        this(credentials, null);
     }
 
-    private Caller(Credentials credentials, @Nullable SocketAddress connection, RequestMemory.@Nullable Share memory) {
-        this.memory = memory;
+    private Caller(Credentials credentials, @Nullable SocketAddress connection) {
         this.connection = connection;
         this.credentials = credentials;
     }
@@ -83,11 +79,6 @@ public final class Caller {
         return connection;
     }
 
-    /** Counts what the call keeps for its client. It has no limit for a call from the same process. */
-    RequestMemory.Holding newHolding() {
-        return (memory == null ? RequestMemory.unlimited() : memory).standing();
-    }
-
     /** The credentials that the call contains. */
     Credentials credentials() {
         return credentials;
@@ -103,8 +94,7 @@ public final class Caller {
                             tokenIn(metadata),
                             identifyingSession(call.getAttributes(), metadata),
                             call.getAttributes().get(CallAttributes.EVENT_LOOP)),
-                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-                    call.getAttributes().get(RequestMemory.OF_CONNECTION));
+                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
             return Contexts.interceptCall(Context.current().withValue(CURRENT, caller), call, metadata, next);
         }
 

@@ -5,9 +5,9 @@ import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.http2.RequestMemory;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Completion;
+import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 public final class WatchService {
     private static final String AUDIT_BLOCKED = "rpc error: code = Unavailable desc = " + EtcdError.AUDIT_BLOCKED_TEXT;
 
-    private static final String NO_ROOM =
+    /** The cancel reason of a watcher for which the memory plan has no room. */
+    public static final String NO_ROOM =
             "rpc error: code = ResourceExhausted desc = too many watchers for the memory of this member";
 
     private final WatchHub hub;
@@ -73,7 +74,7 @@ public final class WatchService {
         private final Caller caller;
         private final @Nullable AuditedCall<?, ?> audit = AuditInterceptor.WATCHES.get();
         private final WatchStream stream;
-        private final RequestMemory.Holding held;
+        private final WatcherAdmission.Share held;
         private final ClientTable.@Nullable Client client = ClientMeter.ofCurrentStream();
         private int countedWatchers;
         private boolean requested;
@@ -83,7 +84,7 @@ public final class WatchService {
             this.call = call;
             this.caller = caller;
             call.disableAutoRequest();
-            held = caller.newHolding();
+            held = hub.admission().newShare(caller.connection());
             stream = hub.open(this);
             call.setOnReadyHandler(this::ready);
             call.setOnCancelHandler(this::release);
@@ -123,8 +124,7 @@ public final class WatchService {
         }
 
         private void serve(WatchRequest request) {
-            // A watcher is admitted if there is room for its request, and then counted exactly.
-            if (request.hasCreateRequest() && !held.tryResize(stream.watcherBytes() + request.getSerializedSize())) {
+            if (request.hasCreateRequest() && !held.tryTake(stream.bytesToCreate(request.getCreateRequest()))) {
                 countOutcome(request, Status.RESOURCE_EXHAUSTED.withDescription(NO_ROOM));
                 refuse(request, NO_ROOM);
                 return;
@@ -135,7 +135,7 @@ public final class WatchService {
                 countOutcome(request, Status.OK);
             }
             stream.onRequest(request);
-            held.resize(stream.watcherBytes());
+            held.shrinkTo(stream.watcherBytes());
             takeNext();
         }
 
@@ -210,7 +210,10 @@ public final class WatchService {
 
         @Override
         public void execute(Runnable task) {
-            caller.eventLoop().execute(task);
+            caller.eventLoop().execute(() -> {
+                task.run();
+                takeNext();
+            });
         }
 
         @Override
@@ -219,7 +222,7 @@ public final class WatchService {
                 return;
             }
             ended = true;
-            held.release();
+            held.shrinkTo(0);
             failures.with("send", "watch").increment();
             call.onError(
                     switch (failure) {
@@ -253,7 +256,7 @@ public final class WatchService {
         private void release() {
             ended = true;
             stream.close();
-            held.release();
+            held.shrinkTo(0);
             countWatchers();
         }
 

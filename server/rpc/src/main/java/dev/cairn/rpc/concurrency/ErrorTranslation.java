@@ -2,6 +2,7 @@ package dev.cairn.rpc.concurrency;
 
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.rpc.WatchService;
 import io.grpc.Status;
 import java.util.Arrays;
 import java.util.Set;
@@ -30,6 +31,7 @@ public final class ErrorTranslation {
 
     /** A refused watch gives its reason as text, which may begin with the code. */
     public static Status ofWatch(WatchResponse refused) {
-        return Status.UNKNOWN.withDescription(EtcdError.descriptionIn(refused.getCancelReason()));
+        Status code = refused.getCancelReason().equals(WatchService.NO_ROOM) ? Status.RESOURCE_EXHAUSTED : Status.UNKNOWN;
+        return code.withDescription(EtcdError.descriptionIn(refused.getCancelReason()));
     }
 }

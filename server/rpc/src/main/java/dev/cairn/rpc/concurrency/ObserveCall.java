@@ -190,9 +190,10 @@ final class ObserveCall {
     private void end(Status reason) {
         if (!ended) {
             cancel();
-            // Only the error that the member stops is reported. For all other errors etcd ends the stream normally.
-            boolean stopped = EtcdError.STOPPED.message().equals(reason.getDescription());
-            output.end(stopped ? reason : Status.OK);
+            // etcd reports only that the member stops, and otherwise ends the stream normally. It never lacks room.
+            boolean reported = EtcdError.STOPPED.message().equals(reason.getDescription())
+                    || reason.getCode() == Status.Code.RESOURCE_EXHAUSTED;
+            output.end(reported ? reason : Status.OK);
         }
     }
 
