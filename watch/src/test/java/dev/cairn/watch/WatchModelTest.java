@@ -183,7 +183,7 @@ class WatchModelTest {
             assertThat(hub.slowWatchers()).isZero();
             assertThat(hub.eventsPending()).isZero();
             assertThat(hub.bytesPending()).isZero();
-            assertThat(hub.counters().chargedBytes).hasValue(0);
+            assertThat(hub.eventMemory().used()).isZero();
             assertThat(hub.catchUp().oldest()).isNull();
             clients.forEach(client -> client.stream.close());
             assertThat(hub.watchers()).isZero();
