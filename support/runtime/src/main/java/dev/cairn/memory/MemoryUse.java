@@ -15,7 +15,7 @@ public enum MemoryUse {
     /** Responses that are being built, or that wait for their clients. */
     RESPONSES(9, 4, Lifetime.IN_FLIGHT),
     /** Watchers, without their events. */
-    WATCHERS(2, 3, Lifetime.STANDING),
+    WATCHERS(2, 2, Lifetime.STANDING),
     /** Events that wait for their watch streams. */
     EVENTS(3, 8, Lifetime.IN_FLIGHT),
     /** Leases and their keys. */

@@ -1,0 +1,42 @@
+package dev.cairn.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class MemoryPlanTest {
+    private static long fill(MemoryAccount account) {
+        assertThat(account.tryTake(account.room())).isTrue();
+        assertThat(account.tryTake(1)).isFalse();
+        return account.used();
+    }
+
+    @Test
+    void shouldFitAllFullAccountsIntoTheHeapInAnyOrder() {
+        Random random = new Random(1);
+        List<MemoryUse> order = Arrays.asList(MemoryUse.values());
+        for (long heap = 30 << 20; heap < 8L << 30; heap += heap / 50) {
+            MemoryPlan plan = MemoryPlan.ofHeap(heap);
+            Collections.shuffle(order, random);
+            long all = 0;
+            long standing = 0;
+            for (MemoryUse use : order) {
+                long bytes = fill(plan.account(use));
+                assertThat(bytes).isGreaterThanOrEqualTo(plan.account(use).reserve());
+                all += bytes;
+                standing += use.lifetime == MemoryUse.Lifetime.STANDING ? bytes : 0;
+            }
+            assertThat(all).isLessThan(heap - (10 << 20));
+            assertThat(standing).isLessThan(heap / 2);
+        }
+    }
+
+    @Test
+    void shouldLetStandingDataDisplaceWorkInFlight() {
+        MemoryPlan plan = MemoryPlan.ofHeap(192 << 20);
+        fill(plan.account(MemoryUse.LOG));
+
+        assertThat(plan.account(MemoryUse.WATCHERS).tryTake(16 << 20)).isTrue();
+        assertThat(plan.account(MemoryUse.LOG).isOverdrawn()).isTrue();
+    }
+}
