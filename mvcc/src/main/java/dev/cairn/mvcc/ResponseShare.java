@@ -54,7 +54,8 @@ public final class ResponseShare implements AutoCloseable {
         }
         long needed = responseBytes.get() + more;
         account.take(more);
-        if (needed > account.limit() || needed > SMALL_BYTES && account.isOverdrawn() && account.room() < -overdraftBytes) {
+        if (needed > account.limit()
+                || needed > SMALL_BYTES && account.isOverdrawn() && account.room() < -overdraftBytes) {
             account.release(more);
             throw KvException.responseTooLarge(needed);
         }

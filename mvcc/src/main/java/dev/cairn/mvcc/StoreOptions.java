@@ -211,7 +211,7 @@ public final class StoreOptions implements Cloneable {
     }
 
     public MemoryPlan memory() {
-return memory;
+        return memory;
     }
 
     /** The memory for changes of the key index; see {@code BufferedIndex}. */

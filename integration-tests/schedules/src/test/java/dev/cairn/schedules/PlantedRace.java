@@ -138,6 +138,15 @@ enum PlantedRace {
                     "server/http2/src/main/java/dev/cairn/http2/OffloadedTask.java",
                     "() -> finish(outcome)",
                     "() -> queued.continuation().accept(outcome)")),
+    /** A request that another event loop has granted continues although it was cancelled in between. */
+    GRANTED_AFTER_CANCEL(
+            Scenario.ADMISSION,
+            1,
+            "requests that ended",
+            new Edit(
+                    "server/http2/src/main/java/dev/cairn/http2/Reservation.java",
+                    "if (state == State.WAITING) {",
+                    "if (true) {")),
     /** A call looks whether the port is closed before the port knows of the call. */
     CALL_AFTER_CLOSE(
             Scenario.IN_PROCESS,

@@ -13,6 +13,7 @@ enum Scenario {
     BACKUP_GAP(schedule -> new BackupGapScenario(schedule).run()),
     READS(schedule -> new FairReadsScenario(schedule).run()),
     OFFLOAD(schedule -> new OffloadScenario(schedule).run()),
+    ADMISSION(schedule -> new AdmissionScenario(schedule).run()),
     V2_WRITES(schedule -> new V2WritesScenario(schedule).run()),
     IN_PROCESS(schedule -> new InProcessScenario(schedule).run()),
     CLIENT(schedule -> new ClientScenario(schedule).run()),

@@ -1,7 +1,5 @@
 package dev.cairn.simulation;
 
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryPlan;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
 import dev.cairn.member.RecoveredState;
@@ -13,6 +11,8 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.snapshot.ReceivedStores;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -254,8 +254,14 @@ final class SimStorage {
         WalOptions log = WalOptions.of(task -> {}, WalListener.NONE)
                 .withSegmentBytes(segmentBytes)
                 .withBufferBytes((int) drawn.draw("bufferBytes", 1 << 16));
-        Recovery recovery =
-                new Recovery(config, limits, paths, store(paths.lmdb()).withMemory(drawMemory(config)), this::store, log, SnapListener.NONE);
+        Recovery recovery = new Recovery(
+                config,
+                limits,
+                paths,
+                store(paths.lmdb()).withMemory(drawMemory(config)),
+                this::store,
+                log,
+                SnapListener.NONE);
         if (hasLog() && !logMounted) {
             throw DamagedMemberException.incomplete("a store, but no write-ahead log");
         }
@@ -281,8 +287,10 @@ final class SimStorage {
 
     private MemoryPlan drawMemory(ServerConfig config) {
         MemoryPlan usual = MemoryPlan.ofHeap(config.heapBytes());
-        long leaseBytes = drawn.draw("leaseBytesMax", usual.account(MemoryUse.LEASES).limit());
-        long userBytes = drawn.draw("authBytesMax", usual.account(MemoryUse.USERS).limit());
+        long leaseBytes =
+                drawn.draw("leaseBytesMax", usual.account(MemoryUse.LEASES).limit());
+        long userBytes =
+                drawn.draw("authBytesMax", usual.account(MemoryUse.USERS).limit());
         return usual.withLimit(MemoryUse.LEASES, leaseBytes).withLimit(MemoryUse.USERS, userBytes);
     }
 

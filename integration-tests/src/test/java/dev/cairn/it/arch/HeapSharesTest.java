@@ -1,14 +1,18 @@
 package dev.cairn.it.arch;
 
-import dev.cairn.memory.MemoryCap;
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
+import java.io.IOException;
 import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Separate shares of the heap add up to more than a heap. So only {@code dev.cairn.memory} divides a server's heap. */
 @Tag("smoke")
@@ -19,7 +23,9 @@ class HeapSharesTest {
     void shouldDivideTheHeapOnlyInTheMemoryPlan() throws IOException {
         assertThat(sourcesWithShares("support")).containsExactlyInAnyOrder("MemoryPlan.java", "MemoryCap.java");
         for (String module : List.of("server", "mvcc", "lease", "watch", "auth", "raft", "wal", "peers", "bbolt")) {
-            assertThat(sourcesWithShares(module)).as("count the bytes in an account of MemoryUse").isEmpty();
+            assertThat(sourcesWithShares(module))
+                    .as("count the bytes in an account of MemoryUse")
+                    .isEmpty();
         }
     }
 
@@ -35,7 +41,8 @@ class HeapSharesTest {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 String name = file.getFileName().toString();
-                if (name.endsWith(".java") && SHARE.matcher(Files.readString(file)).find()) {
+                if (name.endsWith(".java")
+                        && SHARE.matcher(Files.readString(file)).find()) {
                     names.add(name);
                 }
                 return FileVisitResult.CONTINUE;

@@ -1,60 +1,31 @@
 package dev.cairn.it.cluster;
 
 import static dev.cairn.testing.history.Messages.bytes;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
-import dev.cairn.it.process.Command;
+
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.EtcdError;
-import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
-import dev.cairn.proto.etcdserverpb.HashKVRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.net.Socket;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HexFormat;
-import java.util.List;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Pattern;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.Metadata;
-import io.grpc.ClientCall;
-import io.grpc.CallOptions;
 
 /**
  * Goal: a member lives, and grants locks, when several kinds of load are near their limits at once. Method: long keys
@@ -67,9 +38,13 @@ class FullAccountsTest {
 
     @Test
     void shouldServeBesideLeasesRolesWatchersAndUnreadLists(@TempDir Path directory) {
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx48m"))) {
+        try (ServerProcess server =
+                ServerProcess.prepare(Group.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx48m"))) {
             server.start();
-            ManagedChannel heavy = NettyChannelBuilder.forTarget(server.target()).usePlaintext().flowControlWindow(1 << 16).build();
+            ManagedChannel heavy = NettyChannelBuilder.forTarget(server.target())
+                    .usePlaintext()
+                    .flowControlWindow(1 << 16)
+                    .build();
             try (Client client = new Client(server)) {
                 for (int i = 0; i < 110; i++) {
                     client.put("a" + i + LONG.repeat(4), "", client.grant(3600));
@@ -90,22 +65,27 @@ class FullAccountsTest {
 
     private static void addRoles(Client client) {
         for (int i = 0; i < 1000; i++) {
-            var ignored = AuthGrpc.newBlockingStub(client.channel()).roleAdd(AuthRoleAddRequest.newBuilder().setName(i + LONG).build());
+            var ignored = AuthGrpc.newBlockingStub(client.channel())
+                    .roleAdd(AuthRoleAddRequest.newBuilder().setName(i + LONG).build());
         }
     }
 
     private static void watchUntilRefused(ServerProcess server, ManagedChannel channel) {
         AtomicBoolean refused = new AtomicBoolean();
-        WatchRequest create = WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes(LONG))).build();
+        WatchRequest create = WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes(LONG)))
+                .build();
         var call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-        call.start(new ClientCall.Listener<>() {
-            @Override
-            public void onMessage(WatchResponse response) {
-                if (response.getCanceled()) {
-                    refused.set(true);
-                }
-            }
-        }, new Metadata());
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse response) {
+                        if (response.getCanceled()) {
+                            refused.set(true);
+                        }
+                    }
+                },
+                new Metadata());
         call.request(Integer.MAX_VALUE);
         for (int i = 0; i < 300; i++) {
             call.sendMessage(create);
@@ -116,7 +96,12 @@ class FullAccountsTest {
     private static void listWithoutReading(ManagedChannel channel) {
         var call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
         call.start(new ClientCall.Listener<>() {}, new Metadata());
-        call.sendMessage(RangeRequest.newBuilder().setKey(bytes("a")).setRangeEnd(bytes("b")).setKeysOnly(true).setLimit(8).build());
+        call.sendMessage(RangeRequest.newBuilder()
+                .setKey(bytes("a"))
+                .setRangeEnd(bytes("b"))
+                .setKeysOnly(true)
+                .setLimit(8)
+                .build());
         call.halfClose();
     }
 }

@@ -18,6 +18,7 @@ import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.HashKVRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
@@ -33,6 +34,10 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -206,6 +212,38 @@ class FullMemoryTest {
                     small.get("missing", true);
                 }
                 small.sync();
+            }
+            assertServes(server, client);
+        }
+    }
+
+    @Test
+    void shouldServeBurstsThatExceedTheHeap() throws Exception {
+        try (ServerProcess server = started(HEAP);
+                Client client = new Client(server)) {
+            client.put("k", "v".repeat(1_000_000), 0);
+            var kv = KVGrpc.newFutureStub(client.channel());
+            var get = RangeRequest.newBuilder().setKey(bytes("k")).build();
+            var put = PutRequest.newBuilder()
+                    .setKey(bytes("p"))
+                    .setValue(ByteString.copyFrom(new byte[300_000]))
+                    .build();
+            HttpClient http =
+                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+            // A long request with a long response.
+            HttpRequest post = HttpRequest.newBuilder(URI.create(server.clientUrl() + "/v3/kv/range"))
+                    .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"aw==\"}" + " ".repeat(500_000)))
+                    .build();
+            List<Future<?>> calls = new ArrayList<>();
+            for (int i = 0; i < 60; i++) {
+                calls.add(kv.range(get));
+                calls.add(kv.put(put));
+                calls.add(http.sendAsync(post, HttpResponse.BodyHandlers.discarding())
+                        .thenAccept(
+                                response -> assertThat(response.statusCode()).isEqualTo(200)));
+            }
+            for (Future<?> call : calls) {
+                call.get();
             }
             assertServes(server, client);
         }

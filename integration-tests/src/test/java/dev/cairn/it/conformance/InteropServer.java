@@ -2,6 +2,7 @@ package dev.cairn.it.conformance;
 
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.transport.http.Router;
 import dev.cairn.transport.net.ClientPort;
 import dev.cairn.transport.net.EventLoops;
@@ -41,7 +42,7 @@ final class InteropServer {
         ClientPort.Content content =
                 new ClientPort.Content(InteropService.services(streams), List.of(), untraced, pages, pages);
         try (EventLoops loops = EventLoops.open()) {
-            ClientPort port = ClientPort.bind(start.config(), loops, () -> content);
+            ClientPort port = ClientPort.bind(start.config(), MemoryPlan.ofHeap(1 << 30), loops, () -> content);
             port.serve();
             for (SocketAddress address : port.addresses()) {
                 System.out.println(((InetSocketAddress) address).getPort());

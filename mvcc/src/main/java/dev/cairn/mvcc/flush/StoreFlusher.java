@@ -1,10 +1,10 @@
 package dev.cairn.mvcc.flush;
 
-import dev.cairn.memory.MemoryUse;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.Flusher;
 import dev.cairn.mvcc.HistoryHolder;
@@ -267,7 +267,8 @@ public final class StoreFlusher implements Flusher {
 
     /** Flushes if the overlay exceeds its limit or its account. Called on the apply loop between two entries. */
     public void flushIfFull() {
-        if (state.overlay().view().bytes() > options.overlayBytesMax() || options.memory().account(MemoryUse.STORE).isOverdrawn()) {
+        if (state.overlay().view().bytes() > options.overlayBytesMax()
+                || options.memory().account(MemoryUse.STORE).isOverdrawn()) {
             flush();
         }
     }

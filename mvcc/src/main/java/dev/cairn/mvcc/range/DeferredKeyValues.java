@@ -1,10 +1,10 @@
 package dev.cairn.mvcc.range;
 
-import dev.cairn.mvcc.ResponseShare;
 import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.KvException.Reason;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
 import dev.cairn.mvcc.format.RevisionRecord;

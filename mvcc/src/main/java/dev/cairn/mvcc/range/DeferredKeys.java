@@ -1,9 +1,9 @@
 package dev.cairn.mvcc.range;
 
-import dev.cairn.mvcc.ResponseShare;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.format.Varint;
 import dev.cairn.mvcc.view.RangeCursor;

@@ -1,12 +1,12 @@
 package dev.cairn.mvcc.range;
 
-import dev.cairn.mvcc.ResponseShare;
-import dev.cairn.memory.MemoryUse;
+import com.google.protobuf.MessageLite;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
-import com.google.protobuf.MessageLite;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.mvcc.view.VersionCopies;
@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Confined to the thread that evaluates the request.
  */
 public final class ResponseRetention {
-    private static final MemoryAccount UNBOUNDED = MemoryPlan.ofHeap(Long.MAX_VALUE).account(MemoryUse.RESPONSES);
+    private static final MemoryAccount UNBOUNDED =
+            MemoryPlan.ofHeap(Long.MAX_VALUE).account(MemoryUse.RESPONSES);
 
     /** Keeps the whole response, for callers that need it as objects. */
     public static final ResponseRetention KEEP_ALL = new ResponseRetention(null, false, Long.MAX_VALUE, false);
@@ -39,7 +40,7 @@ public final class ResponseRetention {
     // Empty for most responses.
     private List<DeferredRange> deferred = List.of();
     private Map<MessageLite, DeferredRange> owners = Map.of();
-private @Nullable ResponseShare memory;
+    private @Nullable ResponseShare memory;
 
     /** The kept bytes of all ranges of a transaction together. Not counted in {@link #KEEP_ALL}. */
     private long keptBytes;
@@ -48,7 +49,7 @@ private @Nullable ResponseShare memory;
 
     private ResponseRetention(@Nullable Factory factory, boolean urgent, long keptBytesMax, boolean joinsKeys) {
         this.factory = factory;
-this.urgent = urgent;
+        this.urgent = urgent;
         this.keptBytesMax = keptBytesMax;
         this.joinsKeys = joinsKeys;
     }
@@ -57,7 +58,7 @@ this.urgent = urgent;
     public static final class Factory {
         private final StoreState state;
         private final CompactionPins pins;
-private final MemoryPlan memory;
+        private final MemoryPlan memory;
 
         public Factory(StoreState state, CompactionPins pins, MemoryPlan memory) {
             this.state = state;
@@ -136,8 +137,11 @@ private final MemoryPlan memory;
         // A range between two writes of a transaction reads a revision that is not complete yet. The second write may
         // supersede what the range shows, so even a compaction at that revision must respect the pin.
         long pinned = Math.min(main, from.state.current());
-        VersionCopies copies = new VersionCopies(keys, from.memory.account(MemoryUse.COMPACTED), from.state.limits().versionCopyBytesMax());
-CompactionPins.Pin pin = from.pins.pin(pinned, copies);
+        VersionCopies copies = new VersionCopies(
+                keys,
+                from.memory.account(MemoryUse.COMPACTED),
+                from.state.limits().versionCopyBytesMax());
+        CompactionPins.Pin pin = from.pins.pin(pinned, copies);
         DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, newShare());
         addDeferred(range);
         if (main < from.state.compacted()) {

@@ -1,7 +1,7 @@
 package dev.cairn.mvcc.snapshot;
 
-import dev.cairn.memory.MemoryCap;
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryCap;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.KeyRange;
@@ -100,7 +100,9 @@ public final class StoreLoader implements AutoCloseable {
 
     private StoreLoader(Backend backend, RevisionWriter writer, StoreOptions options) {
         this.limits = options.limits();
-        this.keysBytesMax = Math.min(limits.loadKeysBytes(), MemoryCap.LOADED_KEYS.of(options.memory().heapBytes()));
+        this.keysBytesMax = Math.min(
+                limits.loadKeysBytes(),
+                MemoryCap.LOADED_KEYS.of(options.memory().heapBytes()));
         this.backend = backend;
         this.writer = writer;
     }

@@ -1,11 +1,11 @@
 package dev.cairn.mvcc.store;
 
-import dev.cairn.memory.MemoryCap;
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryCap;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.DamagedStoreException;
@@ -123,7 +123,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     private final SettingsHistory settings = new SettingsHistory();
     private final TableJournal journal;
     private final long overlayBytesMax;
-private final long indexBytesMax;
+    private final long indexBytesMax;
     private final HistoryReader history;
     private final AppliedState appliedAtOpen;
     private final MemoryPlan memory;
@@ -157,7 +157,7 @@ private final long indexBytesMax;
         this.retentionFactory = new ResponseRetention.Factory(state, pins, memory);
         this.appliedIndex = recovered.applied().index();
         this.journal = new TableJournal(MemoryCap.JOURNAL.of(memory.heapBytes()));
-this.indexBytesMax = options.indexBytesMax();
+        this.indexBytesMax = options.indexBytesMax();
         accounting.quotas().restore(tables);
         settings.reset(tables, currentRevision(), appliedIndex);
         journal.reset(appliedIndex);

@@ -1,8 +1,8 @@
 package dev.cairn.mvcc.view;
 
-import dev.cairn.memory.MemoryAccount;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.Revision;
 import java.util.HashMap;
@@ -51,7 +51,7 @@ public final class VersionCopies implements AutoCloseable {
         ByteString end = keys.end();
         this.keys = new KeyRange(KeyRange.copyOf(keys.start()), end == null ? null : KeyRange.copyOf(end));
         this.account = account;
-this.bytesMax = bytesMax;
+        this.bytesMax = bytesMax;
     }
 
     boolean covers(ByteString key) {
@@ -64,10 +64,10 @@ this.bytesMax = bytesMax;
             return true;
         }
         long more = (long) copy.keyValue().size() + OVERHEAD_BYTES;
-if (account.used() + more > bytesMax || !account.tryTake(more)) {
+        if (account.used() + more > bytesMax || !account.tryTake(more)) {
             return false;
         }
-bytes += more;
+        bytes += more;
         copies.put(copy.revision(), copy);
         return true;
     }
@@ -81,6 +81,6 @@ bytes += more;
     public synchronized void close() {
         copies = null;
         account.release(bytes);
-bytes = 0;
+        bytes = 0;
     }
 }

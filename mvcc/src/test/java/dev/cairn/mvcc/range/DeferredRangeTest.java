@@ -1,16 +1,16 @@
 package dev.cairn.mvcc.range;
 
-import dev.cairn.mvcc.ResponseShare;
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -189,7 +189,9 @@ class DeferredRangeTest {
     void shouldNotBreakAnOldPinThatDelaysNothing() {
         AtomicLong now = new AtomicLong();
         CompactionPins pins = new CompactionPins(now::get);
-        CompactionPins.Pin pin = pins.pin(1, new VersionCopies(KeyRange.single(NO_END), MemoryPlan.ofHeap(0).account(MemoryUse.COMPACTED), 0));
+        CompactionPins.Pin pin = pins.pin(
+                1,
+                new VersionCopies(KeyRange.single(NO_END), MemoryPlan.ofHeap(0).account(MemoryUse.COMPACTED), 0));
         now.set(TimeUnit.MINUTES.toNanos(2));
         pins.firstPinned(5);
         assertThat(pin.isBroken()).isFalse();

@@ -1,5 +1,6 @@
 package dev.cairn.http2;
 
+import dev.cairn.memory.MemoryAccount;
 import io.grpc.Compressor;
 import io.grpc.CompressorRegistry;
 import io.grpc.Decompressor;
@@ -30,23 +31,23 @@ final class Compression {
 
     private final Compressor compressor;
     private final Decompressor decompressor;
-    private final ByteBudget budget;
+    private final MemoryAccount account;
 
-    private Compression(Compressor compressor, Decompressor decompressor, ByteBudget budget) {
+    private Compression(Compressor compressor, Decompressor decompressor, MemoryAccount account) {
         this.compressor = compressor;
         this.decompressor = decompressor;
-        this.budget = budget;
+        this.account = account;
     }
 
     /**
      * Returns the compression with this name, or null if there is none.
      *
-     * @param budget for the compressed responses of all calls
+     * @param account counts the compressed responses; compression is optional, so it ends at half of the reserve
      */
-    static @Nullable Compression of(String encoding, ByteBudget budget) {
+    static @Nullable Compression of(String encoding, MemoryAccount account) {
         Compressor compressor = CompressorRegistry.getDefaultInstance().lookupCompressor(encoding);
         Decompressor decompressor = DecompressorRegistry.getDefaultInstance().lookupDecompressor(encoding);
-        return compressor == null || decompressor == null ? null : new Compression(compressor, decompressor, budget);
+        return compressor == null || decompressor == null ? null : new Compression(compressor, decompressor, account);
     }
 
     Decompressor decompressor() {
@@ -61,7 +62,10 @@ final class Compression {
     /** Returns the response compressed, or unchanged if it is empty, too long or exceeds the memory limit. */
     InputStream compress(InputStream response) throws IOException {
         int length = response.available();
-        if (length == 0 || length > RESPONSE_BYTES_MAX || !budget.tryTake(length)) {
+        if (length == 0
+                || length > RESPONSE_BYTES_MAX
+                || account.used() + length > account.reserve() / 2
+                || !account.tryTake(length)) {
             return response;
         }
         ByteArrayOutputStream compressed = new ByteArrayOutputStream();
@@ -69,10 +73,10 @@ final class Compression {
                 OutputStream out = compressor.compress(compressed)) {
             response.transferTo(out);
         } catch (IOException | RuntimeException e) {
-            budget.release(length);
+            account.release(length);
             throw e;
         }
-        return new Compressed(compressed.toByteArray(), length, budget);
+        return new Compressed(compressed.toByteArray(), length, account);
     }
 
     /** Returns the compression flag of the message, which is its first byte on the wire. */
@@ -80,16 +84,16 @@ final class Compression {
         return message instanceof Compressed ? 1 : 0;
     }
 
-    /** Reserves its uncompressed length in the budget until it is closed. */
+    /** Reserves its uncompressed length in the account until it is closed. */
     private static final class Compressed extends ByteArrayInputStream implements KnownLength, Drainable {
         private final int reservedBytes;
-        private final ByteBudget budget;
+        private final MemoryAccount account;
         private final AtomicBoolean closed = new AtomicBoolean();
 
-        Compressed(byte[] bytes, int reservedBytes, ByteBudget budget) {
+        Compressed(byte[] bytes, int reservedBytes, MemoryAccount account) {
             super(bytes);
             this.reservedBytes = reservedBytes;
-            this.budget = budget;
+            this.account = account;
         }
 
         @Override
@@ -100,7 +104,7 @@ final class Compression {
         @Override
         public void close() {
             if (closed.compareAndSet(false, true)) {
-                budget.release(reservedBytes);
+                account.release(reservedBytes);
             }
         }
     }

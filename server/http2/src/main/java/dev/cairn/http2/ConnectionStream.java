@@ -16,14 +16,16 @@ abstract class ConnectionStream {
     private final long contentLength;
 
     // Inbound state.
-    int receiveWindow = GrpcConnection.STREAM_WINDOW;
+    /** The receive window minus the initial one, which {@link ReceiveWindows} changes for all streams at once. */
+    private long receiveCredit;
+
     long received;
 
     /** The client has ended its side of the stream. */
     boolean clientEnded;
 
-    /** The stream itself, its headers, and its request once that is complete. */
-    final RequestMemory.Holding held;
+    /** The stream itself and its headers. */
+    final Holding held;
 
     // Outbound state.
     /** The send window minus the initial one, which the client can change for all streams at once. */
@@ -34,14 +36,14 @@ abstract class ConnectionStream {
 
     private boolean queued;
 
-    /** What this stream has taken of the {@link ResponseBacklog}. */
+    /** The memory of the waiting response that is counted. */
     private long countedBytes;
 
     /** The checks of the connection since the client has taken a part of the response. */
     private int idleChecks;
 
     /** @param contentLength length of all data together; negative if the client does not send it */
-    ConnectionStream(GrpcConnection connection, int id, long contentLength, RequestMemory.Holding held) {
+    ConnectionStream(GrpcConnection connection, int id, long contentLength, Holding held) {
         this.connection = connection;
         this.id = id;
         this.contentLength = contentLength;
@@ -49,7 +51,7 @@ abstract class ConnectionStream {
     }
 
     final long sendWindow() {
-        return connection.initialSendWindow() + sendCredit;
+        return connection.out.initialSendWindow() + sendCredit;
     }
 
     /** Receives data from the client. The buffer is valid only during the call. */
@@ -57,17 +59,43 @@ abstract class ConnectionStream {
         if (clientEnded) {
             throw Http2ProtocolException.ofStream(id, Http2.STREAM_CLOSED, "DATA frame after END_STREAM");
         }
-        if (flowBytes > receiveWindow) {
+        // A client that has not seen the server's settings yet may use the protocol's default.
+        if (flowBytes > Http2.INITIAL_WINDOW + receiveCredit) {
             throw Http2ProtocolException.ofStream(
                     id, Http2.FLOW_CONTROL_ERROR, "DATA frame exceeds the stream's flow-control window");
         }
-        receiveWindow -= flowBytes;
+        receiveCredit -= flowBytes;
         received += data.readableBytes();
-        receive(data, flowBytes, endsStream);
+        receive(data, endsStream);
     }
 
     /** Receives data that the client's window allows. */
-    abstract void receive(ByteBuf data, int flowBytes, boolean endsStream) throws Http2ProtocolException;
+    abstract void receive(ByteBuf data, boolean endsStream) throws Http2ProtocolException;
+
+    abstract boolean isClosed();
+
+    /** Whether the request cannot go on before memory is free. */
+    abstract boolean awaitsMemory();
+
+    /** Calls {@link #openReceiveWindow} if the stream can take more data. */
+    abstract void updateReceiveWindow();
+
+    /**
+     * Reopens the window if half of it is used, or if it does not allow the reserved bytes.
+     *
+     * @param established whether the stream keeps its usual window while that of new streams is narrow
+     */
+    final void openReceiveWindow(long reservedBytes, boolean established) {
+        int initial = connection.windows.initialBytes();
+        int usual = established ? ReceiveWindows.STREAM_BYTES : initial;
+        long window = initial + receiveCredit;
+        long wanted = Math.min(reservedBytes, Http2.WINDOW_MAX / 2);
+        if (!clientEnded && window < Math.max(wanted, usual / 2) && !isClosed()) {
+            int increment = (int) (wanted + usual - window);
+            receiveCredit += increment;
+            connection.out.writer.windowUpdate(id, increment);
+        }
+    }
 
     final void checkContentLength() throws Http2ProtocolException {
         if (contentLength >= 0 && (received > contentLength || clientEnded && received < contentLength)) {
@@ -111,43 +139,43 @@ abstract class ConnectionStream {
     final void queue() {
         if (!queued && waitingBytes > 0 && sendWindow() > 0) {
             queued = true;
-            connection.queue(this);
+            connection.out.queue.add(this, priority());
         }
     }
 
-    /**
-     * Called when the connection can send. Writes up to {@link #weight} frames, and begins none after this many bytes.
-     * Returns the number of bytes written.
-     */
-    final int writeSome(int budget) {
+    private SendQueue.Priority priority() {
+        if (waitingBytes <= Http2.MIN_FRAME_BYTES_MAX) {
+            return SendQueue.Priority.SHORT;
+        }
+        return carriesEvents() ? SendQueue.Priority.EVENTS : SendQueue.Priority.BULK;
+    }
+
+    boolean carriesEvents() {
+        return false;
+    }
+
+    /** Called when the connection can send. Writes at most one frame, and returns the length of its data. */
+    final int writeSome() {
         queued = false;
-        int written = 0;
-        for (int frames = weight(); frames > 0 && written < budget; frames--) {
-            int bytes = (int) Math.min(Math.min(connection.writableNow(), sendWindow()), waitingBytes);
-            if (bytes <= 0) {
-                break;
-            }
-            sendCredit -= bytes;
-            waitingBytes -= bytes;
-            idleChecks = 0;
-            written += writeFrame(bytes);
+        int bytes = (int) Math.min(Math.min(connection.out.writableNow(), sendWindow()), waitingBytes);
+        if (bytes <= 0) {
+            return 0;
         }
-        return written;
-    }
-
-    /** How many frames this stream may write before the next waiting stream of its connection. */
-    int weight() {
-        return 1;
+        sendCredit -= bytes;
+        waitingBytes -= bytes;
+        idleChecks = 0;
+        connection.memory.onTraffic(bytes);
+        return writeFrame(bytes);
     }
 
     /** Counts the memory of a part that begins to wait. Resets the stream and returns false if there is no room. */
     final boolean hold(long bytes) {
-        if (!connection.backlog().admit(bytes)) {
+        if (!connection.memory.holdResponse(bytes, isSingleResponse())) {
             drop();
             return false;
         }
         countedBytes += bytes;
-        connection.scheduleStallCheck();
+        connection.waiting.scheduleCheck();
         return true;
     }
 
@@ -155,8 +183,8 @@ abstract class ConnectionStream {
     final void release(long bytes) {
         long less = waitingBytes == 0 ? countedBytes : bytes;
         countedBytes -= less;
-        connection.backlog().release(less);
-        connection.signalRoom();
+        connection.memory.releaseResponse(less, isSingleResponse());
+        connection.waiting.signalRoom();
     }
 
     /** The connection is no longer crowded with responses. */
@@ -165,24 +193,24 @@ abstract class ConnectionStream {
     /**
      * Resets the stream if its client has stopped reading and memory is short.
      *
-     * @param connectionSent whether any stream was written since the last check; then this one only waits for its turn,
-     *     unless its own window is closed
+     * @param connectionSent whether the client has taken data since the last check; then this one only waits for its
+     *     turn, unless its own window is closed
      */
     final void checkStall(boolean connectionSent) {
         if (waitingBytes == 0) {
             return;
         }
         idleChecks = connectionSent && sendWindow() > 0 ? 0 : idleChecks + 1;
-        if (idleChecks > ResponseBacklog.IDLE_CHECKS) {
+        if (connection.memory.hasStoppedReading(idleChecks)) {
             long more = sharedBytes();
-            if (!connection.backlog().keepIdle(more)) {
+            if (!connection.memory.keepUnread(more, isSingleResponse())) {
                 drop();
                 return;
             }
             countedBytes += more;
             onSharedCounted();
         }
-        connection.scheduleStallCheck();
+        connection.waiting.scheduleCheck();
     }
 
     /** Waiting bytes that are not counted yet, because other streams may hold the same memory. */
@@ -195,14 +223,14 @@ abstract class ConnectionStream {
 
     /** The request may have taken effect, so the error is one that leaves the outcome open. */
     private void drop() {
-        connection.run(() -> connection.writeReset(id, Http2.INTERNAL_ERROR));
+        connection.turns.run(() -> connection.out.writeReset(id, Http2.INTERNAL_ERROR));
         Runnable telling = abandon(Status.INTERNAL.withDescription("client does not take the response"));
         if (isSingleResponse()) {
             // A task would keep the call, and its response with it, until the end of the turn.
             telling.run();
         } else {
             // The caller may be the sender, in the middle of its work.
-            connection.submit(telling);
+            connection.turns.submit(telling);
         }
     }
 

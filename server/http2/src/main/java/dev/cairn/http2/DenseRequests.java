@@ -15,7 +15,7 @@ public interface DenseRequests {
     int FIELD_BYTES_MIN = 2;
 
     /**
-     * What a decoded object counts towards the {@link RequestMemory}. This is less than the largest object takes, so
+     * What a decoded object counts towards the {@link PortMemory}. This is less than the largest object takes, so
      * that a request with the maximum number of fields still fits into the share of one connection.
      */
     int COUNTED_OBJECT_BYTES = 40;

@@ -52,11 +52,6 @@ final class FrameReader {
         this.blockBytesMax = blockBytesMax;
     }
 
-    /** Whether the client has sent its preface and its first SETTINGS frame. */
-    boolean isSettingsRead() {
-        return settingsRead;
-    }
-
     /** The memory of the header block that is incomplete. */
     int bufferedBytes() {
         return block == null ? 0 : block.capacity();

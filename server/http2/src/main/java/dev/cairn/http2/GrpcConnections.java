@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * connections are closed and existing ones end with their last call.
  */
 public final class GrpcConnections {
-    /** Compressed responses that wait for their clients take at most this fraction of the heap. */
-    private static final int COMPRESSED_PART = 32;
-
     private final GrpcSettings settings;
     private final Context context;
     private final HandlerRegistry methods;
@@ -37,9 +35,7 @@ public final class GrpcConnections {
 
     private final Map<EventLoop, ConnectionWakeups> wakeups = new ConcurrentHashMap<>();
     private final @Nullable HttpRequestHandler httpHandler;
-    private final ByteBudget compressionBudget;
-
-    private final ResponseBacklog backlog;
+    private final PortMemory memory;
 
     @GuardedBy("this")
     private boolean draining;
@@ -52,16 +48,14 @@ public final class GrpcConnections {
      */
     public GrpcConnections(
             GrpcSettings settings,
-            ResponseBacklog backlog,
+            PortMemory memory,
             Context context,
             HandlerRegistry methods,
             ServerStreamTracer.Factory tracers,
             @Nullable HttpRequestHandler httpHandler) {
         this.httpHandler = httpHandler;
         this.settings = settings;
-        this.backlog = backlog;
-        this.compressionBudget = new ByteBudget(settings.heapBytes() / COMPRESSED_PART);
-
+        this.memory = memory;
         this.context = context;
         this.methods = methods;
         this.tracers = tracers;
@@ -74,22 +68,22 @@ public final class GrpcConnections {
      * @param withHttp whether the connection also serves requests that are not gRPC calls, if there is a handler
      */
     public ChannelHandler newConnection(Attributes attributes, boolean withHttp) {
-        return new GrpcConnection(this, attributes, withHttp ? httpHandler : null);
+        return ConnectionHandler.installer(this, attributes, withHttp ? httpHandler : null);
     }
 
     /** Asks all clients to connect elsewhere; calls in flight continue. */
     public void drain() {
-        all().forEach(GrpcConnection::drain);
+        tellAll(Lifecycle::drain);
     }
 
     /** Ends the connections that have no response left to send, without discarding what their clients have not read. */
     public void endUnlessSending() {
-        all().forEach(GrpcConnection::endUnlessSending);
+        tellAll(Lifecycle::endUnlessSending);
     }
 
     /** Ends all connections and their calls in flight. */
     public void cut() {
-        all().forEach(GrpcConnection::cut);
+        tellAll(Lifecycle::cut);
     }
 
     /** Waits at most this many nanoseconds until no connection is left. Returns whether none is left. */
@@ -103,6 +97,10 @@ public final class GrpcConnections {
             TimeUnit.NANOSECONDS.timedWait(this, left);
         }
         return true;
+    }
+
+    private void tellAll(Consumer<Lifecycle> step) {
+        all().forEach(connection -> connection.turns.onLoop(() -> step.accept(connection.lifecycle)));
     }
 
     private synchronized List<GrpcConnection> all() {
@@ -130,13 +128,8 @@ public final class GrpcConnections {
         return settings;
     }
 
-    ResponseBacklog backlog() {
-        return backlog;
-    }
-
-    /** For compressed responses that wait for their clients. */
-    ByteBudget compressionBudget() {
-        return compressionBudget;
+    PortMemory memory() {
+        return memory;
     }
 
     Context context() {

@@ -13,7 +13,6 @@ import java.time.Duration;
  * @param pingIntervalMin minimum interval of a client's pings; a client that repeatedly pings sooner is disconnected
  * @param settingsLimit how long a client may take to send its preface and settings
  * @param readingTurn how long a connection may handle frames before the others have their turn
- * @param heapBytes the heap of which compressed responses take a share
  */
 public record GrpcSettings(
         int messageBytesMax,
@@ -23,8 +22,7 @@ public record GrpcSettings(
         Duration keepAliveTimeout,
         Duration pingIntervalMin,
         Duration settingsLimit,
-        Duration readingTurn,
-        long heapBytes) {
+        Duration readingTurn) {
     /** Whether the server pings idle clients. */
     public boolean keepsAlive() {
         return isPositive(keepAlive) && isPositive(keepAliveTimeout);

@@ -4,24 +4,17 @@ import io.grpc.Context;
 import io.grpc.Drainable;
 import io.grpc.InternalStatus;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -32,19 +25,14 @@ import org.slf4j.LoggerFactory;
  * The stream of one call, between its connection and its service. Confined to the connection's event loop, except
  * {@link #onLoop}.
  *
- * <p>Each of the two directions ends once. <b>Inbound:</b> data that the service has not requested is buffered here and
- * not returned to the client's window, which bounds it. <b>Outbound:</b> messages that the client's window does not
- * allow yet are queued here; a service that checks {@code isReady} adds no more. The stream is removed from its
- * connection with the last byte of the response, with a reset from either side, or with the end of the connection. The
- * service receives exactly one of completion and cancellation, and nothing after it.
+ * <p>Each of the two directions ends once. Requests pass through {@link InboundMessages}. Responses that the client's
+ * window does not allow yet are queued here; a service that checks {@code isReady} adds no more. The stream is removed
+ * from its connection with the last byte of the response, with a reset from either side, or with the end of the
+ * connection. The service receives exactly one of completion and cancellation, and nothing after it.
  */
 final class GrpcStream extends ConnectionStream {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcStream.class);
 
-    /** A request of this length decodes to a few KiB at most, so the fields of an ordinary get are not counted. */
-    private static final int UNCOUNTED_BYTES_MAX = 128;
-
-    private static final int BIDI_WEIGHT = 7;
     private static final ServerCall.Listener<Object> NO_LISTENER = new ServerCall.Listener<>() {};
 
     private final ServerStreamTracer tracer;
@@ -57,18 +45,7 @@ final class GrpcStream extends ConnectionStream {
     /** Tasks from other threads that the event loop has not run yet. */
     private final AtomicInteger pendingTasks = new AtomicInteger();
 
-    // Inbound state.
-    private final MessageReader messages;
-    private @Nullable ByteBuf inboundBuffer;
-    private final RequestMemory.Holding buffered;
-    private final boolean compressed;
-    private boolean deferred;
-    private @Nullable OffloadedTask<?, ?> decoding;
-    private int requested;
-    private int consumedBytes;
-    private int messagesIn;
-    private boolean delivering;
-    private boolean endDelivered;
+    private final InboundMessages inbound;
 
     // Outbound state.
     private final Deque<PendingMessage> outboundMessages = new ArrayDeque<>();
@@ -90,19 +67,14 @@ final class GrpcStream extends ConnectionStream {
             ServerStreamTracer tracer,
             Context.CancellableContext context,
             @Nullable Compression compression,
-            RequestMemory.Holding held) {
+            Holding held) {
         super(connection, id, head.contentLength(), held);
-        this.buffered = connection.memory().arriving();
-        this.compressed = compression != null;
         this.tracer = tracer;
         this.context = context;
         this.method = (ServerMethodDefinition<Object, ?>) method;
         this.call = new StreamCall<>(
-                this, method.getMethodDescriptor(), connection.attributes(), head.authority(), compression);
-        this.messages = new MessageReader(
-                connection.settings().messageBytesMax(),
-                connection.memory().arriving(),
-                compression == null ? null : compression.decompressor());
+                this, method.getMethodDescriptor(), connection.attributes, head.authority(), compression);
+        this.inbound = new InboundMessages(this, this.method.getMethodDescriptor(), tracer, compression);
     }
 
     /** Passes the call to its service. */
@@ -119,7 +91,7 @@ final class GrpcStream extends ConnectionStream {
     }
 
     /** Runs the task in the call's context. An exception from the service ends the call. */
-    private void inContext(Runnable work) {
+    void inContext(Runnable work) {
         Context previous = context.attach();
         try {
             work.run();
@@ -138,7 +110,7 @@ final class GrpcStream extends ConnectionStream {
                     .setCause(failure)
                     .log();
         }
-        respond(null, null, status, new Metadata());
+        fail(status);
         if (failure instanceof Error error && !(failure instanceof AssertionError)) {
             throw error;
         }
@@ -157,209 +129,58 @@ final class GrpcStream extends ConnectionStream {
      * is pending, otherwise after the pending ones. Thread-safe.
      */
     void onLoop(Runnable work) {
-        if (connection.isOnLoop() && pendingTasks.get() == 0) {
-            connection.run(work);
+        if (connection.turns.isOnLoop() && pendingTasks.get() == 0) {
+            connection.turns.run(work);
             return;
         }
         pendingTasks.incrementAndGet();
-        connection.submit(() -> {
+        connection.turns.submit(() -> {
             pendingTasks.decrementAndGet();
             work.run();
         });
     }
 
+    ServerCall.Listener<Object> listener() {
+        return listener;
+    }
+
+    /** Ends the call without a response. */
+    void fail(Status status) {
+        respond(null, null, status, new Metadata());
+    }
+
+    @Override
+    boolean isClosed() {
+        return closed;
+    }
+
     // Inbound
 
     @Override
-    void receive(ByteBuf data, int flowBytes, boolean endsStream) throws Http2ProtocolException {
+    void receive(ByteBuf data, boolean endsStream) throws Http2ProtocolException {
         clientEnded = endsStream;
         checkContentLength();
-        // The service does not read padding, so its bytes are returned to the window at once.
-        returnToWindow(flowBytes - data.readableBytes());
-        if (inboundBuffer == null) {
-            deliver(data);
-        }
-        if (outcome != null) {
-            returnToWindow(data.readableBytes());
-            return;
-        }
-        if (data.isReadable() && !closed) {
-            ByteBuf waiting = inboundBuffer;
-            if (waiting == null) {
-                waiting = connection.allocator().heapBuffer(data.readableBytes());
-                inboundBuffer = waiting;
-            }
-            waiting.writeBytes(data);
-            if (!buffered.tryResize(waiting.capacity())) {
-                respond(null, null, RequestMemory.NO_ROOM, new Metadata());
-                return;
-            }
-            deliverBuffered();
-        }
-        deliverEnd();
+        inbound.receive(data);
     }
 
     /** The service accepts this many more messages. */
     void request(int count) {
-        requested = (int) Math.min(Integer.MAX_VALUE, (long) requested + count);
-        if (!delivering && !closed && outcome == null) {
-            deliverBuffered();
-            deliverEnd();
-        }
-    }
-
-    private void deliverBuffered() {
-        ByteBuf waiting = inboundBuffer;
-        if (waiting == null || delivering) {
-            return;
-        }
-        deliver(waiting);
-        if (inboundBuffer != waiting) {
-            // The call ended during the delivery.
-            return;
-        }
-        if (waiting.isReadable()) {
-            waiting.discardSomeReadBytes();
-        } else {
-            releaseInboundBuffer();
-        }
-    }
-
-    private void releaseInboundBuffer() {
-        ByteBuf waiting = inboundBuffer;
-        inboundBuffer = null;
-        if (waiting != null) {
-            waiting.release();
-            buffered.release();
-        }
-    }
-
-    private void deliver(ByteBuf data) {
-        delivering = true;
-        try {
-            while (requested > 0 && !closed && outcome == null && !deferred) {
-                int before = data.readableBytes();
-                InputStream message = messages.read(data);
-                int after = data.readableBytes();
-                if (message == null) {
-                    returnToWindow(before - after);
-                    return;
-                }
-                requested--;
-                int sequence = messagesIn++;
-                long bytes = StreamCall.length(message);
-                if (method.getMethodDescriptor().getType().clientSendsOneMessage() && bytes > STREAM_BYTES) {
-                    reserve(bytes);
-                }
-                tracer.inboundMessage(sequence);
-                tracer.inboundWireSize(MessageReader.PREFIX_BYTES + bytes);
-                tracer.inboundUncompressedSize(bytes);
-                tracer.inboundMessageRead(sequence, MessageReader.PREFIX_BYTES + bytes, bytes);
-                inContext(() -> decode(message));
-                returnToWindow(before - after);
-                if (compressed && !deferred && data.isReadable() && connection.isTurnOver()) {
-                    defer();
-                }
-            }
-        } catch (StatusRuntimeException e) {
-            respond(null, null, e.getStatus(), new Metadata());
-        } finally {
-            delivering = false;
-        }
-    }
-
-    /** The only request of a call counts until its response, and one of a stream until the service has received it. */
-    private void decode(InputStream message) {
-        MethodDescriptor<Object, ?> descriptor = method.getMethodDescriptor();
-        boolean single = descriptor.getType().clientSendsOneMessage();
-        int bytes = StreamCall.length(message);
-        boolean mayBeDense = bytes > DenseRequests.INLINE_FIELDS_MAX * DenseRequests.FIELD_BYTES_MIN;
-        // The service keeps a single request while it waits for a quorum, or for the end of the client's stream.
-        boolean counts = single && (bytes > UNCOUNTED_BYTES_MAX || !clientEnded);
-        if ((mayBeDense || counts) && descriptor.getRequestMarshaller() instanceof DenseRequests dense) {
-            long objects = dense.countObjects(message);
-            long decodedBytes = objects * DenseRequests.COUNTED_OBJECT_BYTES;
-            if (single && decodedBytes > STREAM_BYTES) {
-                reserve(decodedBytes);
-            }
-            if (objects > DenseRequests.INLINE_FIELDS_MAX) {
-                decodeInPool(dense.decoder(connection), message, single ? 0 : bytes + decodedBytes);
-                return;
-            }
-        }
-        listener.onMessage(descriptor.parseRequest(message));
-    }
-
-    private void reserve(long bytes) {
-        if (!held.tryResize(held.bytes() + bytes)) {
-            throw RequestMemory.NO_ROOM.asRuntimeException();
-        }
-    }
-
-    /**
-     * Later messages and the end of the input wait for this message.
-     *
-     * @param temporaryBytes are counted until the message is decoded
-     */
-    private void decodeInPool(Executor pool, InputStream message, long temporaryBytes) {
-        reserve(temporaryBytes);
-        InputStream detached = MessageReader.detach(message);
-        MethodDescriptor<Object, ?> descriptor = method.getMethodDescriptor();
-        try {
-            decoding =
-                    OffloadedTask.start(pool, () -> descriptor.parseRequest(detached), connection::submit, decoded -> {
-                        held.resize(held.bytes() - temporaryBytes);
-                        if (outcome == null) {
-                            inContext(() -> listener.onMessage(decoded.get()));
-                        }
-                        resume();
-                    });
-        } catch (RejectedExecutionException e) {
-            throw RequestMemory.NO_ROOM.withCause(e).asRuntimeException();
-        }
-        deferred = true;
-    }
-
-    /**
-     * A window of compressed messages can inflate to a gigabyte, so the other connections get their turn in between.
-     */
-    private void defer() {
-        deferred = true;
-        connection.runLater(this::resume);
-    }
-
-    private void resume() {
-        deferred = false;
-        request(0);
+        inbound.request(count);
     }
 
     @Override
     void deliverEnd() {
-        if (!clientEnded
-                || endDelivered
-                || closed
-                || outcome != null
-                || delivering
-                || deferred
-                || inboundBuffer != null) {
-            return;
-        }
-        endDelivered = true;
-        if (messages.hasPartialMessage()) {
-            respond(null, null, Status.INTERNAL.withDescription("unexpected EOF"), new Metadata());
-            return;
-        }
-        inContext(listener::onHalfClose);
+        inbound.deliverEnd();
     }
 
-    /** Returns consumed bytes to the client's window, with an update for each half of the window. */
-    private void returnToWindow(int bytes) {
-        consumedBytes += bytes;
-        if (consumedBytes >= GrpcConnection.STREAM_WINDOW / 2 && !clientEnded && !closed) {
-            connection.writeWindowUpdate(id, consumedBytes);
-            receiveWindow += consumedBytes;
-            consumedBytes = 0;
-        }
+    @Override
+    boolean awaitsMemory() {
+        return inbound.awaitsMemory();
+    }
+
+    @Override
+    void updateReceiveWindow() {
+        inbound.updateWindow();
     }
 
     // Outbound
@@ -370,7 +191,7 @@ final class GrpcStream extends ConnectionStream {
             return;
         }
         headersSent = true;
-        connection.writeHeaders(id, headers);
+        connection.out.writeHeaders(id, headers);
     }
 
     /** Sends one message of a streaming response. */
@@ -406,9 +227,12 @@ final class GrpcStream extends ConnectionStream {
         }
         outcome = status;
         trailers = last;
-        releaseInboundBuffer();
+        inbound.stop();
         if (waitingBytes == 0) {
             finish();
+        } else {
+            // The client may not read before it has sent all.
+            inbound.updateWindow();
         }
     }
 
@@ -421,11 +245,11 @@ final class GrpcStream extends ConnectionStream {
         tracer.outboundUncompressedSize(length);
         tracer.outboundMessageSent(sequence, bytes, length);
         try {
-            if (waitingBytes == 0 && bytes <= Math.min(sendWindow(), connection.writableNow())) {
+            if (waitingBytes == 0 && bytes <= Math.min(sendWindow(), connection.out.writableNow())) {
                 writeNow(message, length);
                 return;
             }
-            PendingMessage pending = pending(message, length);
+            PendingMessage pending = PendingMessage.of(message, length, isSingleResponse(), connection.memory);
             if (!hold(pending.countedBytes)) {
                 pending.close();
                 return;
@@ -439,97 +263,15 @@ final class GrpcStream extends ConnectionStream {
         }
     }
 
-    /**
-     * A message of a stream may be an event that waits for thousands of watchers. So what it does not declare as held
-     * is taken to be shared, and counts only once its client has stopped reading.
-     */
-    private PendingMessage pending(InputStream message, int length) {
-        ResponseBacklog.Share backlog = connection.backlog();
-        long held = backlog.countOf(message instanceof HeldBytes known ? known.heldBytes() : length);
-        if (message instanceof SharedParts parts) {
-            long first = parts.retain();
-            long rest = Math.max(0, backlog.countOf(length) - held - first);
-            return new PendingMessage(
-                    message, length, held + first, rest, () -> backlog.countForAll(first - parts.release()));
-        }
-        return isSingleResponse() || message instanceof HeldBytes
-                ? new PendingMessage(message, length, STREAM_BYTES + held, 0, () -> {})
-                : new PendingMessage(message, length, 0, held, () -> {});
-    }
-
     /** Resets the stream, because the client has received only a part of what was announced. */
     private void failedWriting(Exception cause) {
         LOG.atError().setMessage("failed to write response").setCause(cause).log();
         connection.resetStream(this, Http2.INTERNAL_ERROR, Status.INTERNAL.withCause(cause));
     }
 
-    /**
-     * A message that the client or the socket does not accept yet. It is encoded when it is sent, so until then it
-     * takes only the memory of the object that the service made.
-     */
-    private static final class PendingMessage {
-        /** The memory of this object and of those that the service has made for a small message. */
-        private static final int OBJECT_BYTES = 256;
-
-        private final ByteBuffer prefix;
-        private final InputStream message;
-        private final Runnable onClose;
-        private int left;
-        private long countedBytes;
-        private long sharedBytes;
-
-        PendingMessage(InputStream message, int length, long ownBytes, long sharedBytes, Runnable onClose) {
-            this.onClose = onClose;
-            this.prefix = ByteBuffer.allocate(MessageReader.PREFIX_BYTES)
-                    .put((byte) Compression.flag(message))
-                    .putInt(length)
-                    .flip();
-            this.message = message;
-            this.left = length;
-            this.countedBytes = OBJECT_BYTES + ownBytes;
-            this.sharedBytes = sharedBytes;
-        }
-
-        /** Writes at most this many bytes of the message and returns how many. */
-        int writeSome(ByteBuf out, int most) throws IOException {
-            if (prefix.hasRemaining()) {
-                int some = Math.min(most, prefix.remaining());
-                out.writeBytes(prefix.slice(prefix.position(), some));
-                prefix.position(prefix.position() + some);
-                return some;
-            }
-            int written = readInto(out, Math.min(most, left));
-            if (written <= 0) {
-                throw new EOFException("response message is " + left + " bytes shorter than its length");
-            }
-            left -= written;
-            return written;
-        }
-
-        /** A message that can fill a buffer directly needs no copy through an array. */
-        private int readInto(ByteBuf out, int most) throws IOException {
-            if (!(message instanceof ReadableByteChannel channel)) {
-                return out.writeBytes(message, most);
-            }
-            out.ensureWritable(most);
-            int written = channel.read(out.nioBuffer(out.writerIndex(), most));
-            out.writerIndex(out.writerIndex() + Math.max(0, written));
-            return written;
-        }
-
-        boolean isComplete() {
-            return left == 0 && !prefix.hasRemaining();
-        }
-
-        void close() {
-            onClose.run();
-            StreamCall.discard(message);
-        }
-    }
-
     private void writeNow(InputStream message, int length) throws IOException {
         int bytes = MessageReader.PREFIX_BYTES + length;
-        ByteBuf out = connection.beginData(id, bytes);
+        ByteBuf out = connection.out.beginData(id, bytes);
         int begin = out.writerIndex();
         try {
             writeTo(out, message, length);
@@ -538,7 +280,7 @@ final class GrpcStream extends ConnectionStream {
             out.writerIndex(begin - Http2.FRAME_HEADER_BYTES);
             throw e;
         }
-        connection.sent(bytes);
+        connection.out.sent(bytes);
         sendCredit -= bytes;
         onWritten(bytes);
     }
@@ -559,7 +301,7 @@ final class GrpcStream extends ConnectionStream {
 
     @Override
     int writeFrame(int bytes) {
-        ByteBuf out = connection.beginData(id, bytes);
+        ByteBuf out = connection.out.beginData(id, bytes);
         int begin = out.writerIndex();
         long released = 0;
         try {
@@ -579,7 +321,7 @@ final class GrpcStream extends ConnectionStream {
             return 0;
         }
         release(released);
-        connection.sent(bytes);
+        connection.out.sent(bytes);
         onWritten(bytes);
         if (waitingBytes == 0 && outcome != null) {
             finish();
@@ -594,10 +336,9 @@ final class GrpcStream extends ConnectionStream {
         return method.getMethodDescriptor().getType().serverSendsOneMessage();
     }
 
-    /** A list that is slowed down takes longer, but a watch that is slowed down falls further and further behind. */
     @Override
-    int weight() {
-        return method.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING ? BIDI_WEIGHT : 1;
+    boolean carriesEvents() {
+        return method.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING;
     }
 
     @Override
@@ -623,11 +364,11 @@ final class GrpcStream extends ConnectionStream {
 
     /** Whether the connection has room for more responses. If not, the service is told when it has. Thread-safe. */
     boolean hasRoom() {
-        if (!connection.backlog().isCrowded()) {
+        if (!connection.memory.holdsBackStreams()) {
             return true;
         }
         if (awaitsRoom.compareAndSet(false, true)) {
-            connection.submit(connection::awaitRoom);
+            connection.turns.submit(connection.waiting::awaitRoom);
         }
         return false;
     }
@@ -642,7 +383,7 @@ final class GrpcStream extends ConnectionStream {
     private void signalReady() {
         if (outcome == null && !closed) {
             // Submitted as a task, so that it does not run within another callback of the service.
-            connection.submit(() -> {
+            connection.turns.submit(() -> {
                 if (outcome == null && !closed) {
                     inContext(listener::onReady);
                 }
@@ -656,10 +397,10 @@ final class GrpcStream extends ConnectionStream {
         if (status == null || last == null) {
             throw new IllegalStateException("call is not closed");
         }
-        connection.writeTrailers(id, headersSent, status, last);
+        connection.out.writeTrailers(id, headersSent, status, last);
         if (!clientEnded) {
             // Tells the client to stop sending, because the call has ended.
-            connection.writeReset(id, Http2.NO_ERROR);
+            connection.out.writeReset(id, Http2.NO_ERROR);
         }
         close();
         tracer.streamClosed(status);
@@ -689,11 +430,7 @@ final class GrpcStream extends ConnectionStream {
         waitingBytes = 0;
         release(0);
         held.release();
-        messages.discard();
-        if (decoding != null) {
-            decoding.cancel();
-        }
-        releaseInboundBuffer();
+        inbound.close();
         // A call that the service has closed is not marked as cancelled.
         if (outcome == null) {
             call.cancelled();

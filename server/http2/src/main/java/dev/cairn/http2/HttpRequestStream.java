@@ -28,8 +28,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     private final HttpRequestHead head;
 
     // Inbound state.
-    private @Nullable ByteBuf body;
-    private final RequestMemory.Holding collecting;
+    private @Nullable BodyBuffer body;
     private boolean early;
     private boolean paused;
     private HttpRequestHandler.@Nullable Body reader;
@@ -44,13 +43,8 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     private @Nullable Runnable writable;
 
     HttpRequestStream(
-            GrpcConnection connection,
-            HttpRequestHandler httpHandler,
-            int id,
-            HttpRequestHead head,
-            RequestMemory.Holding held) {
+            GrpcConnection connection, HttpRequestHandler httpHandler, int id, HttpRequestHead head, Holding held) {
         super(connection, id, head.contentLength(), held);
-        this.collecting = connection.memory().arriving();
         this.httpHandler = httpHandler;
         this.head = head;
     }
@@ -71,11 +65,11 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
 
     private HttpRequestHandler.Request request(byte[] bytes) {
         return new HttpRequestHandler.Request(
-                head.method(), head.target(), head.headers(), bytes, connection.attributes());
+                head.method(), head.target(), head.headers(), bytes, connection.attributes);
     }
 
     @Override
-    void receive(ByteBuf data, int flowBytes, boolean endsStream) throws Http2ProtocolException {
+    void receive(ByteBuf data, boolean endsStream) throws Http2ProtocolException {
         HttpRequestHandler.Body to = reader;
         if (to != null) {
             if (data.isReadable()) {
@@ -88,17 +82,19 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
             refuse(TOO_LARGE);
             return;
         }
-        ByteBuf collected = body;
-        if (collected == null) {
-            collected = connection.allocator().heapBuffer(data.readableBytes());
-            body = collected;
+        if (body == null) {
+            body = new BodyBuffer(
+                    connection.memory, head.contentLength(), httpHandler.bodyBytesMax(), this::reopenWindow);
         }
-        collected.writeBytes(data);
-        if (collecting.tryResize(Math.max(collected.capacity(), RequestMemory.countOfBody(received)))) {
-            afterData(endsStream);
-        } else {
+        checkContentLength();
+        if (!body.add(data)) {
             refuse(NO_ROOM);
+            return;
         }
+        if (awaitsMemory()) {
+            connection.windows.narrow();
+        }
+        afterData(endsStream);
     }
 
     private void refuse(int status) {
@@ -114,16 +110,29 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         if (endsStream) {
             end();
         } else {
-            openWindow();
+            updateReceiveWindow();
         }
     }
 
-    private void openWindow() {
-        if (!paused && !closed && !clientEnded && receiveWindow < GrpcConnection.STREAM_WINDOW / 2) {
-            int more = GrpcConnection.STREAM_WINDOW - receiveWindow;
-            receiveWindow = GrpcConnection.STREAM_WINDOW;
-            connection.run(() -> connection.writeWindowUpdate(id, more));
+    @Override
+    boolean isClosed() {
+        return closed;
+    }
+
+    @Override
+    boolean awaitsMemory() {
+        return body != null && body.isWaiting();
+    }
+
+    @Override
+    void updateReceiveWindow() {
+        if (!paused && !awaitsMemory()) {
+            openReceiveWindow(body == null ? 0 : body.expectedBytes(), reader != null);
         }
+    }
+
+    private void reopenWindow() {
+        connection.turns.run(this::updateReceiveWindow);
     }
 
     @Override
@@ -134,10 +143,10 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     @Override
     public void readBody(HttpRequestHandler.Body newReader) {
         reader = newReader;
-        ByteBuf collected = body;
-        if (collected != null) {
-            newReader.part(ByteBufUtil.getBytes(collected));
+        if (body != null) {
+            newReader.part(body.take());
             dropBody();
+            reopenWindow();
         }
         if (clientEnded) {
             newReader.end();
@@ -147,7 +156,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     @Override
     public void takeBody(boolean more) {
         paused = !more;
-        openWindow();
+        reopenWindow();
     }
 
     @Override
@@ -159,19 +168,13 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
             }
             return;
         }
-        ByteBuf collected = body;
-        byte[] bytes = collected == null ? new byte[0] : ByteBufUtil.getBytes(collected);
-        dropBody();
-        held.resize(held.bytes() + RequestMemory.countOfBody(bytes.length));
-        httpHandler.respond(request(bytes), this);
+        httpHandler.respond(request(body == null ? new byte[0] : body.take()), this);
     }
 
     private void dropBody() {
-        ByteBuf collected = body;
-        body = null;
-        collecting.release();
-        if (collected != null) {
-            collected.release();
+        if (body != null) {
+            body.release();
+            body = null;
         }
     }
 
@@ -179,7 +182,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
 
     @Override
     public EventExecutor eventLoop() {
-        return connection.eventLoop();
+        return connection.channel.eventLoop();
     }
 
     @Override
@@ -207,7 +210,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     public void begin(int status, Map<String, String> headers) {
         if (!closed && !begun) {
             begun = true;
-            connection.run(() -> connection.writeHttpHeaders(id, status, headers));
+            connection.turns.run(() -> connection.out.writeHttpHeaders(id, status, headers));
         }
     }
 
@@ -216,12 +219,12 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         if (!closed && !complete && part.length > 0 && hold(countOf(part.length))) {
             waiting.add(Unpooled.wrappedBuffer(part));
             waitingBytes += part.length;
-            connection.run(this::queue);
+            connection.turns.run(this::queue);
         }
     }
 
     private long countOf(int partBytes) {
-        return STREAM_BYTES + connection.backlog().countOf(partBytes);
+        return STREAM_BYTES + connection.memory.countOfResponse(partBytes);
     }
 
     @Override
@@ -229,7 +232,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         if (!closed && !complete) {
             complete = true;
             if (waitingBytes == 0) {
-                connection.run(this::finish);
+                connection.turns.run(this::finish);
             }
         }
     }
@@ -237,13 +240,13 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     @Override
     public void abort() {
         if (!closed) {
-            connection.run(() -> connection.resetStream(this, Http2.INTERNAL_ERROR, Status.INTERNAL));
+            connection.turns.run(() -> connection.resetStream(this, Http2.INTERNAL_ERROR, Status.INTERNAL));
         }
     }
 
     @Override
     int writeFrame(int bytes) {
-        ByteBuf out = connection.beginData(id, bytes);
+        ByteBuf out = connection.out.beginData(id, bytes);
         long released = 0;
         for (int left = bytes; left > 0; ) {
             ByteBuf first = waiting.element();
@@ -255,7 +258,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
             }
         }
         release(released);
-        connection.sent(bytes);
+        connection.out.sent(bytes);
         if (waitingBytes == 0 && complete) {
             finish();
             return bytes;
@@ -265,7 +268,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         if (full && task != null && waitingBytes < WAITING_BYTES_MAX) {
             full = false;
             // Submitted as a task, so that it does not run within a write.
-            connection.submit(() -> {
+            connection.turns.submit(() -> {
                 if (!closed) {
                     task.run();
                 }
@@ -275,10 +278,10 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     }
 
     private void finish() {
-        connection.writeEnd(id);
+        connection.out.writeEnd(id);
         if (!clientEnded) {
             // Tells the client to stop sending, because the response is complete.
-            connection.writeReset(id, Http2.NO_ERROR);
+            connection.out.writeReset(id, Http2.NO_ERROR);
         }
         lost = null;
         close();

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Splits the data of one stream into messages. Confined to the connection's event loop.
  *
  * <p>It buffers the received part of a message. The buffer grows with the bytes received, not with the length in the
- * prefix, so a client that announces long messages and does not send them takes no memory. The buffer counts towards
- * the {@link RequestMemory}.
+ * prefix. The caller reserves the memory between {@link #readPrefix} and {@link #readBody}.
  */
 final class MessageReader {
     /** One byte for the compression flag, four for the length. */
@@ -27,7 +26,6 @@ final class MessageReader {
     private static final byte[] NO_BYTES = {};
 
     private final int bytesMax;
-    private final RequestMemory.Holding held;
     private final @Nullable Decompressor decompressor;
 
     private int prefixBytes;
@@ -36,12 +34,8 @@ final class MessageReader {
     private byte[] body = NO_BYTES;
     private int bodyBytes;
 
-    /**
-     * @param held counts the buffer
-     * @param decompressor for compressed messages; null if the call has no encoding
-     */
-    MessageReader(int bytesMax, RequestMemory.Holding held, @Nullable Decompressor decompressor) {
-        this.held = held;
+    /** @param decompressor for compressed messages; null if the call has no encoding */
+    MessageReader(int bytesMax, @Nullable Decompressor decompressor) {
         this.bytesMax = bytesMax;
         this.decompressor = decompressor;
     }
@@ -51,28 +45,54 @@ final class MessageReader {
         return prefixBytes > 0;
     }
 
+    /** Whether a prefix is complete, and its message is not. */
+    boolean hasLength() {
+        return prefixBytes == PREFIX_BYTES;
+    }
+
+    /** The length in the last prefix. */
+    int length() {
+        return length;
+    }
+
+    /** The flag in the last prefix. */
+    boolean isCompressed() {
+        return compressed;
+    }
+
+    /** The bytes of the current message that have not arrived; 0 if its length is unknown. */
+    int missingBytes() {
+        return hasLength() ? length - bodyBytes : 0;
+    }
+
     /**
-     * Reads bytes up to the end of the next message.
+     * Reads bytes up to the end of the next prefix, and returns whether that is complete.
      *
-     * @return the message, valid until the next call and as long as the data; null if it is not complete yet, in which
-     *     case all bytes have been read
      * @throws StatusRuntimeException when the message cannot be accepted
      */
-    @Nullable
-    InputStream read(ByteBuf data) {
-        while (prefixBytes < PREFIX_BYTES) {
-            if (!data.isReadable()) {
-                return null;
-            }
+    boolean readPrefix(ByteBuf data) {
+        while (!hasLength() && data.isReadable()) {
             takePrefix(data.readUnsignedByte());
         }
+        return hasLength();
+    }
+
+    /**
+     * Reads bytes up to the end of the message whose prefix is complete.
+     *
+     * @return the message as it was sent, valid as long as the data; null if it is not complete yet, in which case all
+     *     bytes have been read
+     */
+    @Nullable
+    InputStream readBody(ByteBuf data) {
         if (bodyBytes == 0 && data.readableBytes() >= length) {
             prefixBytes = 0;
-            return decoded(new Message(data.readSlice(length), true));
+            return new Message(data.readSlice(length), true);
         }
         int step = Math.min(data.readableBytes(), length - bodyBytes);
         if (bodyBytes + step > body.length) {
-            grow(Math.min(length, Math.max(FIRST_BUFFER_BYTES, Math.max(2 * body.length, bodyBytes + step))));
+            body = Arrays.copyOf(
+                    body, Math.min(length, Math.max(FIRST_BUFFER_BYTES, Math.max(2 * body.length, bodyBytes + step))));
         }
         data.readBytes(body, bodyBytes, step);
         bodyBytes += step;
@@ -81,29 +101,20 @@ final class MessageReader {
         }
         Message message = new Message(Unpooled.wrappedBuffer(body, 0, length), false);
         discard();
-        return decoded(message);
+        return message;
     }
 
-    /** Returns a result of {@link #read} in a form that outlives the data. */
+    /** Returns a result of {@link #readBody} or {@link #inflate} in a form that outlives the data. */
     static InputStream detach(InputStream result) {
         Message message = (Message) result;
         return message.borrowed ? new Message(Unpooled.copiedBuffer(message.bytes), false) : message;
     }
 
-    /** Forgets the message that is being received, and releases its bytes. */
+    /** Forgets the message that is being received. */
     void discard() {
-        held.release();
         prefixBytes = 0;
         bodyBytes = 0;
         body = NO_BYTES;
-    }
-
-    private void grow(int bytes) {
-        if (!held.tryResize(bytes)) {
-            discard();
-            throw RequestMemory.NO_ROOM.asRuntimeException();
-        }
-        body = Arrays.copyOf(body, bytes);
     }
 
     private void takePrefix(int next) {
@@ -132,12 +143,17 @@ final class MessageReader {
         }
     }
 
-    private InputStream decoded(Message message) {
+    /**
+     * Returns the content of the last message. A compressed message stays unread.
+     *
+     * @throws StatusRuntimeException when the message cannot be accepted
+     */
+    InputStream inflate(InputStream message) {
         Decompressor known = decompressor;
         if (!compressed || known == null) {
             return message;
         }
-        try (InputStream plain = known.decompress(message)) {
+        try (InputStream plain = known.decompress(new ByteBufInputStream(((Message) message).bytes.duplicate()))) {
             byte[] bytes = plain.readNBytes(bytesMax + 1);
             if (bytes.length > bytesMax) {
                 throw Status.RESOURCE_EXHAUSTED

@@ -15,10 +15,11 @@ import java.util.Queue;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * The first handler of an accepted connection, for every protocol. It holds the connection's share of the
- * {@link RequestMemory}, bounds its turns, makes a pause in reading effective, and
+ * {@link PortMemory}, bounds its turns, makes a pause in reading effective, and
  * closes without losing what was sent. Confined to the
  * connection's event loop.
  */
@@ -27,10 +28,10 @@ public final class SocketIntake extends ChannelDuplexHandler {
     private static final long LINGER_SECONDS = 10;
 
     private final Channel channel;
-    private final RequestMemory.Share share;
+    private final ConnectionMemory share;
 
     /** What is {@link #late}, or has arrived before the protocol is known, such as the handshake of TLS. */
-    private final RequestMemory.Holding opening;
+    private final Holding opening;
 
     private final ReadSizes sizes = new ReadSizes();
 
@@ -44,9 +45,13 @@ public final class SocketIntake extends ChannelDuplexHandler {
     private boolean protocolKnown;
     private boolean lingering;
 
-    private SocketIntake(Channel channel, RequestMemory.Share share) {
+    private SocketIntake(Channel channel, PortMemory port) {
         this.channel = channel;
-        this.share = share;
+        this.share = port.open(
+                channel.remoteAddress(),
+                channel.eventLoop(),
+                check -> channel.eventLoop().schedule(check, ConnectionMemory.CHECK_MILLIS, TimeUnit.MILLISECONDS),
+                () -> disconnect(channel));
         this.opening = share.arriving();
         channel.config().setRecvByteBufAllocator(sizes);
         channel.pipeline().addFirst(this);
@@ -54,8 +59,8 @@ public final class SocketIntake extends ChannelDuplexHandler {
     }
 
     /** Adds the handler to a new connection. */
-    public static void install(Channel channel, RequestMemory memory) {
-        new SocketIntake(channel, memory.open(channel.remoteAddress(), () -> disconnect(channel)));
+    public static void install(Channel channel, PortMemory memory) {
+        new SocketIntake(channel, memory);
     }
 
     private static void disconnect(Channel channel) {
@@ -69,12 +74,12 @@ public final class SocketIntake extends ChannelDuplexHandler {
 
     /**
      * Returns the handler of a connection, whose protocol counts what it holds from now on. A connection that
-     * grpc-java has accepted gets one without a limit.
+     * grpc-java has accepted has none yet, and gets one with the given memory.
      */
-    public static SocketIntake takeOver(Channel channel) {
+    public static SocketIntake takeOver(Channel channel, Supplier<PortMemory> memory) {
         SocketIntake intake = channel.pipeline().get(SocketIntake.class);
         if (intake == null) {
-            intake = new SocketIntake(channel, RequestMemory.unlimited());
+            intake = new SocketIntake(channel, memory.get());
             intake.stopTiming();
         }
         intake.protocolKnown = true;
@@ -82,7 +87,7 @@ public final class SocketIntake extends ChannelDuplexHandler {
         return intake;
     }
 
-    public RequestMemory.Share memory() {
+    public ConnectionMemory memory() {
         return share;
     }
 
@@ -107,6 +112,7 @@ public final class SocketIntake extends ChannelDuplexHandler {
             return;
         }
         int bytes = message instanceof ByteBuf buffer ? buffer.readableBytes() : 0;
+        share.onTraffic(bytes);
         boolean waits = protocolKnown && timed && (sizes.isTurnOver() || !late.isEmpty());
         if (!protocolKnown || waits) {
             opening.resize(opening.bytes() + bytes);

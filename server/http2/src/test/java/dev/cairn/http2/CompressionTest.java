@@ -2,6 +2,9 @@ package dev.cairn.http2;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.testing.ReceivedBytes;
 import io.grpc.CallOptions;
 import io.grpc.KnownLength;
@@ -26,7 +29,7 @@ class CompressionTest {
         }
     }
 
-    private static Compression gzip(ByteBudget budget) {
+    private static Compression gzip(MemoryAccount budget) {
         return Objects.requireNonNull(Compression.of("gzip", budget));
     }
 
@@ -37,7 +40,7 @@ class CompressionTest {
         byte[] request = new byte[100_000];
         byte[] count = "100".getBytes(StandardCharsets.UTF_8);
         try (EchoServer server = new EchoServer(true)) {
-            long taken = server.connections.compressionBudget().bytesTaken();
+            long taken = server.responses.used();
             ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", server.port())
                     .usePlaintext()
                     .build();
@@ -53,29 +56,31 @@ class CompressionTest {
             } finally {
                 channel.shutdownNow();
             }
-            assertThat(server.connections.compressionBudget().bytesTaken()).isEqualTo(taken);
+            assertThat(server.responses.used()).isEqualTo(taken);
         }
     }
 
     @Test
     void shouldCompressWithinTheMemoryLimit() throws IOException {
-        ByteBudget budget = new ByteBudget(Compression.RESPONSE_BYTES_MAX + 10);
+        MemoryAccount budget = MemoryPlan.ofHeap(1 << 30).account(MemoryUse.RESPONSES);
+        long others = budget.reserve() / 2 - Compression.RESPONSE_BYTES_MAX - 10;
+        budget.take(others);
         Compression compression = gzip(budget);
 
         InputStream compressed = compression.compress(new Answer(Compression.RESPONSE_BYTES_MAX));
         assertThat(Compression.flag(compressed)).isEqualTo(1);
         assertThat(compressed.available()).isLessThan(2000);
-        assertThat(budget.bytesTaken()).isEqualTo(Compression.RESPONSE_BYTES_MAX);
+        assertThat(budget.used() - others).isEqualTo(Compression.RESPONSE_BYTES_MAX);
 
         InputStream noRoom = new Answer(11);
         assertThat(compression.compress(noRoom)).isSameAs(noRoom);
         assertThat(Compression.flag(noRoom)).isZero();
-        assertThat(budget.bytesTaken()).isEqualTo(Compression.RESPONSE_BYTES_MAX);
+        assertThat(budget.used() - others).isEqualTo(Compression.RESPONSE_BYTES_MAX);
 
         assertThat(new GZIPInputStream(compressed).readAllBytes()).hasSize(Compression.RESPONSE_BYTES_MAX);
         compressed.close();
         compressed.close();
-        assertThat(budget.bytesTaken()).isZero();
+        assertThat(budget.used() - others).isZero();
 
         InputStream tooLong = new Answer(Compression.RESPONSE_BYTES_MAX + 1);
         assertThat(compression.compress(tooLong)).isSameAs(tooLong);
@@ -85,6 +90,7 @@ class CompressionTest {
 
     @Test
     void shouldRejectUnknownEncodings() {
-        assertThat(Compression.of("zstd", new ByteBudget(1))).isNull();
+        assertThat(Compression.of("zstd", MemoryPlan.ofHeap(1 << 30).account(MemoryUse.RESPONSES)))
+                .isNull();
     }
 }

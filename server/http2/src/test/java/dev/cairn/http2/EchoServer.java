@@ -1,5 +1,8 @@
 package dev.cairn.http2;
 
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Context;
@@ -78,7 +81,7 @@ final class EchoServer implements AutoCloseable {
     /** Number of messages that {@link #COUNT} has sent. */
     final AtomicInteger counted = new AtomicInteger();
 
-    final ResponseBacklog backlog;
+    final MemoryAccount responses;
     final GrpcConnections connections;
     private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final ExecutorService others = Executors.newFixedThreadPool(2);
@@ -90,17 +93,17 @@ final class EchoServer implements AutoCloseable {
     }
 
     EchoServer(boolean ours, Duration keepAlive, Duration keepAliveTimeout) {
-        this(ours, keepAlive, keepAliveTimeout, null, Runtime.getRuntime().maxMemory());
+        this(ours, keepAlive, keepAliveTimeout, null, MemoryPlan.ofHeap(1 << 30));
     }
 
-    /** Our transport, with the bounds for this heap. */
-    EchoServer(long heapBytes) {
-        this(true, Duration.ZERO, Duration.ZERO, null, heapBytes);
+    /** Our transport, with the bounds of this plan. */
+    EchoServer(MemoryPlan plan) {
+        this(true, Duration.ZERO, Duration.ZERO, null, plan);
     }
 
     /** Our transport, with pages. */
     EchoServer(HttpRequestHandler pages) {
-        this(true, Duration.ZERO, Duration.ZERO, pages, Runtime.getRuntime().maxMemory());
+        this(true, Duration.ZERO, Duration.ZERO, pages, MemoryPlan.ofHeap(1 << 30));
     }
 
     private EchoServer(
@@ -108,8 +111,8 @@ final class EchoServer implements AutoCloseable {
             Duration keepAlive,
             Duration keepAliveTimeout,
             @Nullable HttpRequestHandler pages,
-            long heapBytes) {
-        backlog = ResponseBacklog.ofHeap(heapBytes);
+            MemoryPlan plan) {
+        responses = plan.account(MemoryUse.RESPONSES);
         ServerStreamTracer.Factory tracers = new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
@@ -130,10 +133,14 @@ final class EchoServer implements AutoCloseable {
                 PING_INTERVAL_MIN,
                 Duration.ofSeconds(20),
                 // The speed of the machine must not decide where a turn ends.
-                Duration.ofMinutes(1),
-                Runtime.getRuntime().maxMemory());
+                Duration.ofMinutes(1));
         connections = new GrpcConnections(
-                settings, backlog, Context.ROOT, new Methods(service().bindService()), tracers, pages);
+                settings,
+                new PortMemory(plan, OverloadListener.NONE),
+                Context.ROOT,
+                new Methods(service().bindService()),
+                tracers,
+                pages);
         if (ours) {
             stock = null;
             port = listen();

@@ -2,6 +2,8 @@ package dev.cairn.http2;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import java.util.concurrent.TimeUnit;
@@ -12,10 +14,12 @@ class FullSocketTest {
     private static final int BYTES = 1 << 20;
 
     /** Half of its limit has room for one connection. */
-    private final ResponseBacklog backlog = ResponseBacklog.ofHeap(12L * BYTES);
+    private final PortMemory memory = new PortMemory(
+            MemoryPlan.ofHeap(1 << 30).withLimit(MemoryUse.RESPONSES, 4L * BYTES), OverloadListener.NONE);
 
     private EmbeddedChannel full() {
-        EmbeddedChannel channel = new EmbeddedChannel(new FullSocket(backlog.share(null)));
+        EmbeddedChannel channel =
+                new EmbeddedChannel(new FullSocket(memory.open(null, Runnable::run, check -> {}, () -> {})));
         channel.freezeTime();
         fill(channel);
         return channel;
@@ -28,7 +32,7 @@ class FullSocketTest {
 
     private static void pass(EmbeddedChannel channel, int checks) {
         for (int i = 0; i < checks; i++) {
-            channel.advanceTimeBy(ResponseBacklog.CHECK_MILLIS, TimeUnit.MILLISECONDS);
+            channel.advanceTimeBy(ConnectionMemory.CHECK_MILLIS, TimeUnit.MILLISECONDS);
             channel.runPendingTasks();
         }
     }
@@ -38,20 +42,20 @@ class FullSocketTest {
         EmbeddedChannel first = full();
         pass(first, 10);
         assertThat(first.isOpen()).isTrue();
-        assertThat(backlog.bytesTaken()).isGreaterThan(BYTES);
+        assertThat(memory.responses.account.used()).isGreaterThan(BYTES);
 
         EmbeddedChannel second = full();
         for (int i = 0; i < 10; i++) {
-            pass(second, ResponseBacklog.IDLE_CHECKS);
+            pass(second, ConnectionMemory.READER_CHECKS);
             second.flush();
             fill(second);
         }
         assertThat(second.isOpen()).as("while its client reads").isTrue();
-        pass(second, ResponseBacklog.IDLE_CHECKS + 1);
+        pass(second, ConnectionMemory.READER_CHECKS + 1);
         assertThat(second.isOpen()).isFalse();
 
         first.finishAndReleaseAll();
         second.finishAndReleaseAll();
-        assertThat(backlog.bytesTaken()).isZero();
+        assertThat(memory.responses.account.used()).isZero();
     }
 }

@@ -174,7 +174,7 @@ class HostileClientTest {
             client.call(1, "/test.Echo/Later", false);
             // A unary call has one request, so the service never requests the rest.
             byte[] rest = new byte[Http2.MIN_FRAME_BYTES_MAX];
-            for (int i = 0; i <= GrpcConnection.STREAM_WINDOW / rest.length + 2; i++) {
+            for (int i = 0; i <= ReceiveWindows.CONNECTION_BYTES / rest.length + 2; i++) {
                 client.frame(Http2.DATA, 0, 1, rest);
             }
             assertThat(client.awaitReset()).isIn(Http2.FLOW_CONTROL_ERROR, Http2.NO_ERROR, Http2.STREAM_CLOSED);

@@ -175,7 +175,7 @@ class HttpRequestHandlerTest {
                 assertThat(text(client.await(Http2.DATA))).isEqualTo("1 " + length);
             }
             // Send more than one window holds: the window must be extended as the parts are read.
-            for (int i = 0; i < 2 * GrpcConnection.STREAM_WINDOW / FRAME_BYTES; i++) {
+            for (int i = 0; i < 2 * ReceiveWindows.CONNECTION_BYTES / FRAME_BYTES; i++) {
                 client.frame(Http2.DATA, 0, 1, new byte[FRAME_BYTES]);
                 assertThat(text(client.await(Http2.DATA))).isEqualTo("1 " + FRAME_BYTES);
             }

@@ -122,7 +122,38 @@ class RoundsTest {
             rounds();
         }
         assertThat(server.ended).hasSize(999);
-        assertThat(channel.pipeline().get(GrpcConnection.class).queuedStreams()).isLessThan(3);
+        assertThat(channel.pipeline()
+                        .get(ConnectionHandler.class)
+                        .connection
+                        .out
+                        .queue
+                        .size())
+                .isLessThan(3);
+    }
+
+    /** On a slow link, the socket is full nearly all the time, and the client still has to renew its leases. */
+    @Test
+    void shouldReadWhileTheSocketIsFullAndSendShortResponsesFirst() {
+        greet();
+        setSocketFull(true);
+        for (int stream = 1; stream < 180; stream += 2) {
+            ask(stream, LENGTH / 10);
+        }
+        send();
+        assertThat(channel.config().isAutoRead()).isTrue();
+        ask(181, "Talk", 10);
+        send();
+        written();
+
+        setSocketFull(false);
+
+        assertThat(server.ended).containsExactly("test.Echo/Talk OK");
+        assertThat(written()).isLessThan(LENGTH);
+    }
+
+    private void setSocketFull(boolean full) {
+        channel.unsafe().outboundBuffer().setUserDefinedWritability(1, !full);
+        channel.runPendingTasks();
     }
 
     /** Returns the number of bytes that each turn of the loop writes, until nothing is left. */

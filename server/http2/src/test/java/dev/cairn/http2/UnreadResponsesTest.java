@@ -3,6 +3,8 @@ package dev.cairn.http2;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -16,12 +18,13 @@ class UnreadResponsesTest {
     private static final int BACKLOG_BYTES = 512 << 10;
     private static final int MESSAGE_BYTES = 16_000;
 
-    private final EchoServer server = new EchoServer(4L * BACKLOG_BYTES);
+    private final EchoServer server =
+            new EchoServer(MemoryPlan.ofHeap(1 << 30).withLimit(MemoryUse.RESPONSES, BACKLOG_BYTES));
 
     @AfterEach
     void stop() {
         try (server) {
-            await().atMost(LIMIT).until(() -> server.backlog.bytesTaken() == 0);
+            await().atMost(LIMIT).until(() -> server.responses.used() == 0);
         }
     }
 
@@ -48,14 +51,14 @@ class UnreadResponsesTest {
             for (int i = 0; i < 90; i++) {
                 echo(greedy, 2 * i + 1);
             }
-            assertThat(greedy.awaitReset()).isEqualTo(Http2.INTERNAL_ERROR);
+            await().atMost(LIMIT).until(() -> server.responses.used() >= BACKLOG_BYTES / 2);
             for (int i = 0; i < 90; i++) {
                 echo(reading, 2 * i + 1);
                 take(reading, 2 * i + 1);
-                assertThat(server.backlog.bytesTaken()).isLessThan(BACKLOG_BYTES);
+                assertThat(server.responses.used()).isLessThan(BACKLOG_BYTES);
             }
             // The idle responses are dropped although their connection stays open.
-            await().atMost(LIMIT).until(() -> server.backlog.bytesTaken() <= BACKLOG_BYTES / 2);
+            assertThat(greedy.awaitReset()).isEqualTo(Http2.INTERNAL_ERROR);
         }
     }
 
@@ -81,7 +84,7 @@ class UnreadResponsesTest {
                 client.frame(Http2.DATA, 0, 3, Frames.message(MESSAGE_BYTES));
             }
             assertThat(client.await(Http2.RST_STREAM)).startsWith("3:");
-            await().atMost(LIMIT).until(() -> server.backlog.bytesTaken() > MESSAGE_BYTES);
+            await().atMost(LIMIT).until(() -> server.responses.used() > MESSAGE_BYTES);
             take(client, 1);
         }
     }
@@ -94,7 +97,7 @@ class UnreadResponsesTest {
                         .frame(Http2.DATA, 0, 2 * i + 1, Frames.message(MESSAGE_BYTES));
             }
             for (int i = 0; i < 90; i++) {
-                await().pollDelay(Duration.ZERO).atMost(LIMIT).until(() -> server.backlog.bytesTaken() > MESSAGE_BYTES);
+                await().pollDelay(Duration.ZERO).atMost(LIMIT).until(() -> server.responses.used() > MESSAGE_BYTES);
                 take(client, 2 * i + 1);
             }
         }
@@ -108,7 +111,7 @@ class UnreadResponsesTest {
                         .frame(Http2.DATA, 0, 2 * i + 1, Frames.message(MESSAGE_BYTES - i));
             }
             assertThat(client.awaitReset()).isEqualTo(Http2.INTERNAL_ERROR);
-            assertThat(server.backlog.bytesTaken()).isBetween(BACKLOG_BYTES / 2L, (long) BACKLOG_BYTES);
+            assertThat(server.responses.used()).isBetween(BACKLOG_BYTES / 2L, (long) BACKLOG_BYTES);
         }
     }
 }

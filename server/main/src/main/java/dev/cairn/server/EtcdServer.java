@@ -1,6 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.memory.MemoryPlan;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
@@ -23,6 +22,7 @@ import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.thread.Watchdog;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.storage.scrub.LastRun;
 import dev.cairn.storage.scrub.Scrub;

@@ -1,11 +1,10 @@
 package dev.cairn.server;
 
-import dev.cairn.memory.MemoryPlan;
 import dev.cairn.cluster.peer.PeerPort;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
-import dev.cairn.member.meter.QueueMetrics;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.net.ClientPort;
@@ -79,13 +78,13 @@ public final class ListeningMember {
                     .addKeyValue("heap-bytes", config.heapBytes())
                     .log();
         }
-MemoryPlan memory = MemoryPlan.ofHeap(config.heapBytes());
-        ClientPort clients = ClientPort.bind(config, host.loops(), content::join);
+        MemoryPlan memory = MemoryPlan.ofHeap(config.heapBytes());
+        ClientPort clients = ClientPort.bind(config, memory, host.loops(), content::join);
         EtcdServer server = new EtcdServer(config, memory, metrics, peerTls, host);
         member.complete(server);
         content.complete(server.clientContent());
         peerContent.complete(server.peerContent());
-return new ListeningMember(config, peers, clients, host.loops(), content.join(), server);
+        return new ListeningMember(config, peers, clients, host.loops(), content.join(), server);
     }
 
     public EtcdServer server() {
@@ -129,7 +128,7 @@ return new ListeningMember(config, peers, clients, host.loops(), content.join(),
 
     /** Binds the client port again after {@link #cutClients}. Connections wait for {@link #serveClients}. */
     public void bindClients() throws IOException {
-        ClientPort port = ClientPort.bind(config, loops, () -> content);
+        ClientPort port = ClientPort.bind(config, server.store().memory(), loops, () -> content);
         port.serveMetrics();
         clients = port;
     }

@@ -1,6 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.memory.MemoryPlan;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.backup.remote.BackupBucket;
@@ -19,6 +18,7 @@ import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.member.repair.Supervisor;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.rpc.WatchService;
 import dev.cairn.storage.directory.DataDirectory;
@@ -75,7 +75,13 @@ final class ServerResources {
     final @Nullable Timelines timelines;
 
     /** @param alone whether the cluster has no other member; not called before the loops start */
-    ServerResources(ServerConfig config, MemoryPlan memory, Metrics metrics, PeerTls peerTls, MemberHost host, BooleanSupplier alone)
+    ServerResources(
+            ServerConfig config,
+            MemoryPlan memory,
+            Metrics metrics,
+            PeerTls peerTls,
+            MemberHost host,
+            BooleanSupplier alone)
             throws StartException, InterruptedException {
         this.config = config;
         this.metrics = metrics;

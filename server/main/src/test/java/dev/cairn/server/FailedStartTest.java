@@ -1,6 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,6 +9,7 @@ import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.tls.PeerTls;
@@ -48,7 +48,11 @@ class FailedStartTest {
                 "--feature-gates=InitialCorruptCheck=" + checked);
         ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
         return new EtcdServer(
-                config, MemoryPlan.ofHeap(config.heapBytes()), new Metrics(), PeerTls.of(config), MemberHost.ofProcess(config, loops, (thread, cause) -> {}));
+                config,
+                MemoryPlan.ofHeap(config.heapBytes()),
+                new Metrics(),
+                PeerTls.of(config),
+                MemberHost.ofProcess(config, loops, (thread, cause) -> {}));
     }
 
     @Test

@@ -1,18 +1,28 @@
 package dev.cairn.server;
 
+import com.google.protobuf.ByteString;
+import dev.cairn.fixtures.ReferencePage;
+import dev.cairn.http2.PortMemory;
+import dev.cairn.lease.ExpirySink;
+import dev.cairn.lease.Lessor;
+import dev.cairn.lease.LessorOptions;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryCap;
-import dev.cairn.memory.MemoryUse;
 import dev.cairn.memory.MemoryPlan;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import org.junit.jupiter.api.Test;
-import dev.cairn.http2.PortMemory;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.watch.WatchStream;
-import java.util.stream.Stream;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /** The manual's table of what fits into a member follows from the memory plan. */
 class LimitsReferenceTest {
@@ -26,7 +36,8 @@ class LimitsReferenceTest {
     void shouldSayWhatFits() throws Exception {
         long leaseBytes = bytesOfLeaseWithKey();
         Stream<List<String>> rows = Stream.of(
-                Stream.concat(Stream.of("heap, MiB"), HEAPS.stream().map(LimitsReferenceTest::text)).toList(),
+                Stream.concat(Stream.of("heap, MiB"), HEAPS.stream().map(LimitsReferenceTest::text))
+                        .toList(),
                 // Idle connections leave a quarter of their account to streams.
                 alone("idle connections", MemoryUse.CONNECTIONS, PortMemory.CONNECTION_BYTES * 4 / 3),
                 row("watchers, each of one key", plan -> {
@@ -38,8 +49,12 @@ class LimitsReferenceTest {
                 alone("requests in flight, MiB", MemoryUse.REQUESTS, MIB),
                 alone("responses in flight, MiB", MemoryUse.RESPONSES, MIB),
                 row("highest `--max-request-bytes`, MiB", plan -> MemoryCap.REQUEST.of(plan.heapBytes()) / MIB),
-                row("reserved for requests, MiB", plan -> plan.account(MemoryUse.REQUESTS).reserve() / MIB),
-                row("reserved for responses, MiB", plan -> plan.account(MemoryUse.RESPONSES).reserve() / MIB),
+                row(
+                        "reserved for requests, MiB",
+                        plan -> plan.account(MemoryUse.REQUESTS).reserve() / MIB),
+                row(
+                        "reserved for responses, MiB",
+                        plan -> plan.account(MemoryUse.RESPONSES).reserve() / MIB),
                 row("pool, MiB", plan -> plan.poolBytes() / MIB));
         List<String> titles = List.of("memory of the member", "256 MiB", "512 MiB", "1 GiB", "4 GiB");
         new ReferencePage("limits.md").verify("what fits", ReferencePage.table(titles, rows));
@@ -50,7 +65,10 @@ class LimitsReferenceTest {
             Lessor lessor = new Lessor(store, new LessorOptions(1, 0), ExpirySink.NONE, 0);
             store.setLeases(lessor);
             lessor.grant(1, 60, 0);
-            store.put(PutRequest.newBuilder().setKey(ByteString.copyFrom(new byte[KEY_BYTES])).setLease(1).build());
+            store.put(PutRequest.newBuilder()
+                    .setKey(ByteString.copyFrom(new byte[KEY_BYTES]))
+                    .setLease(1)
+                    .build());
             store.applied(1, 1);
             return lessor.heapBytes();
         }

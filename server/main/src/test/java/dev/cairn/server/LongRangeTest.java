@@ -1,17 +1,19 @@
 package dev.cairn.server;
 
-import dev.cairn.memory.MemoryAccount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -95,25 +97,34 @@ class LongRangeTest {
     @Test
     void shouldWaitWhileOthersHoldTheMemoryForResponses() throws Exception {
         for (int i = 0; i < 20; i++) {
-            var ignored = kv.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(i + "k".repeat(3000))).build());
+            var ignored = kv.put(PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(i + "k".repeat(3000)))
+                    .build());
         }
         RangeRequest keys = ALL.toBuilder().setKeysOnly(true).build();
-        RangeRequest sorted = keys.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).build();
+        RangeRequest sorted =
+                keys.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).build();
         MemoryAccount responses = member.server().store().responseMemory();
         long others = responses.limit() - 10_000;
         responses.take(others);
 
         var stub = KVGrpc.newFutureStub(kv.getChannel());
         var range = stub.range(sorted);
-        var txn = stub.txn(TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(sorted)).build());
+        var txn = stub.txn(TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestRange(sorted))
+                .build());
         var chunks = kv.rangeStream(keys);
-        assertThat(kv.range(sorted.toBuilder().setLimit(1).build()).getKvsCount()).isOne();
+        assertThat(kv.range(sorted.toBuilder().setLimit(1).build()).getKvsCount())
+                .isOne();
         assertThat(range).isNotDone();
         responses.release(others);
 
         assertThat(range.get().getKvsCount()).isEqualTo(20);
         assertThat(txn.get().getResponses(0).getResponseRange().getKvsCount()).isEqualTo(20);
-        assertThat(chunks).toIterable().flatMap(chunk -> chunk.getRangeResponse().getKvsList()).hasSize(20);
+        assertThat(chunks)
+                .toIterable()
+                .flatMap(chunk -> chunk.getRangeResponse().getKvsList())
+                .hasSize(20);
         await().until(() -> responseBytes() == 0);
     }
 

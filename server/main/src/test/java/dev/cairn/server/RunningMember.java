@@ -1,12 +1,12 @@
 package dev.cairn.server;
 
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -56,13 +56,15 @@ final class RunningMember implements AutoCloseable {
         assertThat(outcome).as("%s", outcome).isInstanceOf(Outcome.Start.class);
         ServerConfig config = ((Outcome.Start) outcome).config();
         loops = EventLoops.open();
+        MemoryPlan memory = MemoryPlan.ofHeap(config.heapBytes());
         server = new EtcdServer(
-                config, MemoryPlan.ofHeap(config.heapBytes()),
+                config,
+                memory,
                 metrics,
                 PeerTls.of(config),
                 MemberHost.ofProcess(config, loops, (thread, cause) -> failure.compareAndSet(null, cause)));
         CompletableFuture<ClientPort.Content> content = CompletableFuture.completedFuture(server.clientContent());
-        port = ClientPort.bind(config, loops, content::join);
+        port = ClientPort.bind(config, memory, loops, content::join);
         assertThat(server.published()).succeedsWithin(Duration.ofSeconds(START_SECONDS));
         port.serve();
         int number = ((InetSocketAddress) port.addresses().get(0)).getPort();

@@ -1,6 +1,5 @@
 package dev.cairn.member;
 
-import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.LeaseKeys;
@@ -16,6 +15,7 @@ import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.apply.AuthApplier;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.store.MvccStore;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class AccessControl {
             Replication replication,
             MemoryAccount memory) {
         this.memory = memory;
-memory.measure(() -> users.snapshot().heapBytes());
+        memory.measure(() -> users.snapshot().heapBytes());
         this.users = users;
         this.tokens = tokens;
         this.lessor = lessor;

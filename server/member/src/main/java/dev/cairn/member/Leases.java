@@ -1,6 +1,5 @@
 package dev.cairn.member;
 
-import dev.cairn.memory.MemoryUse;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
@@ -14,6 +13,7 @@ import dev.cairn.member.lease.LeaseExpiry;
 import dev.cairn.member.lease.LeaseRole;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.store.MvccStore;
 import java.util.concurrent.TimeUnit;
 

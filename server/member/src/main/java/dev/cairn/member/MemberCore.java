@@ -1,7 +1,5 @@
 package dev.cairn.member;
 
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryPlan;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.config.ServerConfig;
@@ -26,6 +24,8 @@ import dev.cairn.member.snapshot.DamageHandOver;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.PeriodicDuties;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.raft.RaftConfig;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.RaftRole;
@@ -85,21 +85,16 @@ public final class MemberCore {
         this.meter = meter;
         limits = environment.limits().loops();
         clock = environment.clock();
-MemoryPlan memory = state.store().memory();
-memory.account(MemoryUse.STORE).measure(state.store()::memoryBytes);
+        MemoryPlan memory = state.store().memory();
+        memory.account(MemoryUse.STORE).measure(state.store()::memoryBytes);
         AtomicLong appliedIndex = new AtomicLong(state.store().appliedState().index());
         AuthStore users = new AuthStore(state.store(), hasher::hash, tokens.users());
         users.restore();
 
         replication = new Replication(config, state, appliedIndex::get, meter, environment);
         leases = new Leases(config, state.store(), users, replication, meter, environment);
-        access = new AccessControl(
-                config,
-                users,
-                tokens,
-                leases.lessor(),
-                replication,
-                memory.account(MemoryUse.USERS));
+        access =
+                new AccessControl(config, users, tokens, leases.lessor(), replication, memory.account(MemoryUse.USERS));
         // A new cluster has no version until its first leader has decided one.
         publisher = new MemberPublisher(
                 state.identity().clusterId(),
@@ -183,7 +178,7 @@ memory.account(MemoryUse.STORE).measure(state.store()::memoryBytes);
                 config.heartbeatIntervalMillis(),
                 config.snapshotCatchupEntries(),
                 limits,
-state.store().memory().account(MemoryUse.LOG),
+                state.store().memory().account(MemoryUse.LOG),
                 replication.loggedEntries(),
                 clock.nanos());
     }

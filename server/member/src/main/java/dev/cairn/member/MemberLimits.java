@@ -10,11 +10,7 @@ import dev.cairn.watch.WatchOptions;
  *
  * @param fileSlackBytes by how much the store's file may always exceed the quota
  */
-public record MemberLimits(
-        LoopLimits loops,
-        LeaseLimits leases,
-        WatchOptions watches,
-        long fileSlackBytes) {
+public record MemberLimits(LoopLimits loops, LeaseLimits leases, WatchOptions watches, long fileSlackBytes) {
     /** The limits of a server. */
     public static MemberLimits of(ServerConfig config) {
         long heapBytes = config.heapBytes();

@@ -75,7 +75,12 @@ public final class StateMachine {
                 replication.status()::term,
                 store::currentRevision);
         watches = new WatchHub(
-                store, environment.limits().watches(), store.memory(), headers, environment::randomBelow, environment::wakeWatch);
+                store,
+                environment.limits().watches(),
+                store.memory(),
+                headers,
+                environment::randomBelow,
+                environment::wakeWatch);
         store.setListener(watches);
         snapshots = new SnapshotDuty(
                 replication.cluster(),

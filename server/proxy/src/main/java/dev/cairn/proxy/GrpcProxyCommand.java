@@ -1,5 +1,6 @@
 package dev.cairn.proxy;
 
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.LogSettings;
 import dev.cairn.config.ProxyVariables;
@@ -233,7 +234,7 @@ public final class GrpcProxyCommand implements Subcommand {
         CompletableFuture<ClientPort.Content> content = new CompletableFuture<>();
         ClientPort port;
         try {
-            port = ClientPort.bind(config, loops, content::join);
+            port = ClientPort.bind(config, MemoryPlan.ofHeap(config.heapBytes()), loops, content::join);
         } catch (TlsException e) {
             log.atError()
                     .addMarker(Logs.FATAL)

@@ -1,11 +1,11 @@
 package dev.cairn.rpc;
 
-import dev.cairn.mvcc.ResponseShare;
-import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import dev.cairn.lease.Lessor;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesResponse;

@@ -49,8 +49,12 @@ final class EncodedRangeStream extends EncodedStream implements HeldBytes {
         this.keyValues = answer.result().keyValues().iterator();
         this.fields = encode(answer.beginSize(), answer::writeBegin);
         this.end = encode(answer.endSize(), answer::writeEnd);
-        this.heldBytes = (int)
-                (answer.encodedSize() - (deferred == null ? 0 : deferred.encodedBytes() - deferred.bufferBytes()));
+        this.heldBytes = (int) heldBytes(answer);
+    }
+
+    static long heldBytes(EncodedRange answer) {
+        DeferredRange deferred = answer.result().deferred();
+        return answer.encodedSize() - (deferred == null ? 0 : deferred.encodedBytes() - deferred.bufferBytes());
     }
 
     @Override

@@ -3,10 +3,10 @@ package dev.cairn.rpc;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
+import dev.cairn.http2.ResponsePermits;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.DeferredResponse;
-import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.api.ReadGate;
@@ -64,7 +64,7 @@ public final class KvService {
     private final Access access;
     private final ResponseHeaders headers;
     private final FairReads readers;
-private final WaitingReads waiting;
+    private final WaitingReads waiting;
     private final FairExecutor checkers;
     private final int txnOperationsMax;
     private final long requestBytesMax;
@@ -91,7 +91,7 @@ private final WaitingReads waiting;
         this.access = access;
         this.headers = headers;
         this.readers = readers;
-this.waiting = new WaitingReads(store.responseMemory());
+        this.waiting = new WaitingReads(store.responseMemory());
         this.checkers = checkers;
         this.txnOperationsMax = txnOperationsMax;
         this.requestBytesMax = requestBytesMax;
@@ -130,17 +130,18 @@ this.waiting = new WaitingReads(store.responseMemory());
             return;
         }
         Caller caller = Caller.current();
+        Context context = Context.current();
         Read read = (who, endSlice) -> {
-                RangeResult result = store.range(request, KEPT_BYTES_MAX, endSlice);
-                EncodedRange answer = EncodedRange.whole(headers.header(result.revision()), result);
-                if (answer.fits()) {
-                    answer(call, who, answer);
-                } else {
-                    Calls.discard(answer);
-                    Calls.refuse(call, answer.tooLong());
-                }
+            RangeResult result = store.range(request, KEPT_BYTES_MAX, endSlice);
+            EncodedRange answer = EncodedRange.whole(headers.header(result.revision()), result);
+            if (!answer.fits()) {
+                Calls.discard(answer);
+                Calls.refuse(call, answer.tooLong());
+            } else if (isShort(answer) || isPermitted(answer, call, context, () -> range(request, call))) {
+                answer(call, who, answer);
+            }
         };
-        Completion<AuthInfo> permitted = permitted(call, caller, () -> store.isShort(request), read);
+        Completion<AuthInfo> permitted = permitted(call, caller, context, () -> store.isShort(request), read);
         whenReadable(
                 request.getSerializable(),
                 call,
@@ -154,8 +155,8 @@ this.waiting = new WaitingReads(store.responseMemory());
     }
 
     /** Continues with a read once it is permitted: a short one at once, a long one in its connection's turn. */
-    private Completion<AuthInfo> permitted(StreamObserver<?> call, Caller caller, BooleanSupplier isShort, Read read) {
-        Context context = Context.current();
+    private Completion<AuthInfo> permitted(
+            StreamObserver<?> call, Caller caller, Context context, BooleanSupplier isShort, Read read) {
         return new Calls.Forwarding<>(call) {
             @Override
             public void complete(AuthInfo who) {
@@ -173,10 +174,33 @@ this.waiting = new WaitingReads(store.responseMemory());
                 try {
                     read.run(who, endSlice);
                 } catch (KvException e) {
-                    waiting.retryOrRefuse(call, e, readers.of(caller.connection()), () -> read.run(who, readers::endSlice));
+                    waiting.retryOrRefuse(
+                            call, e, readers.of(caller.connection()), () -> read.run(who, readers::endSlice));
                 }
             }
         };
+    }
+
+    private static boolean isShort(Object response) {
+        return heldBytes(response) <= ResponsePermits.FREE_BYTES;
+    }
+
+    private static long heldBytes(Object response) {
+        if (response instanceof EncodedRange range) {
+            return EncodedRangeStream.heldBytes(range);
+        }
+        return response instanceof EncodedKvResponse stored
+                ? stored.rest().heldBytes()
+                : ((MessageLite) response).getSerializedSize();
+    }
+
+    /** Whether a long response has room. If not, it is discarded, and the read is repeated when there is room. */
+    private static boolean isPermitted(Object response, StreamObserver<?> call, Context context, Runnable read) {
+        if (ResponsePermits.tryAcquire(context, heldBytes(response), () -> Calls.run(call, read))) {
+            return true;
+        }
+        Calls.discard(response);
+        return false;
     }
 
     /** Sends the result, unless the permissions have changed since they were checked. */
@@ -202,10 +226,11 @@ this.waiting = new WaitingReads(store.responseMemory());
         RangeStreamCall stream = new RangeStreamCall(request, server, headers, requestBytesMax, waiting, readers);
         server.setOnReadyHandler(stream::drain);
         Caller caller = Caller.current();
+        Context context = Context.current();
         Read read = (who, endSlice) -> {
-                stream.start(store.rangeStream(request, KEPT_BYTES_MAX), () -> access.isStale(who));
+            stream.start(store.rangeStream(request, KEPT_BYTES_MAX), () -> access.isStale(who));
         };
-        Completion<AuthInfo> permitted = permitted(call, caller, () -> true, read);
+        Completion<AuthInfo> permitted = permitted(call, caller, context, () -> true, read);
         whenReadable(
                 request.getSerializable(),
                 call,
@@ -250,17 +275,18 @@ this.waiting = new WaitingReads(store.responseMemory());
         }
         if (flaw == null && TxnOps.isReadOnly(request)) {
             Caller caller = Caller.current();
+            Context context = Context.current();
             Read read = (who, endSlice) -> {
                 try {
-                    answer(
-                            call,
-                            who,
-                            withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice, DeferredResponse::of)));
+                    Object answer = withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice, DeferredResponse::of));
+                    if (isShort(answer) || isPermitted(answer, call, context, () -> checkedTxn(request, null, call))) {
+                        answer(call, who, answer);
+                    }
                 } catch (StatusRuntimeException e) {
                     Calls.refuse(call, e);
                 }
             };
-            Completion<AuthInfo> permitted = permitted(call, caller, () -> store.isShort(request), read);
+            Completion<AuthInfo> permitted = permitted(call, caller, context, () -> store.isShort(request), read);
             whenReadable(
                     RequestChecks.isSerializable(request),
                     call,

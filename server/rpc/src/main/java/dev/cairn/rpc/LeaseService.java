@@ -1,7 +1,5 @@
 package dev.cairn.rpc;
 
-import dev.cairn.mvcc.ResponseShare;
-import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
@@ -20,7 +18,9 @@ import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.TimeToLives;
 import dev.cairn.member.api.WriteAdmission;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -67,7 +67,7 @@ public final class LeaseService {
     private final LongSupplier ids;
     private final Executor readers;
     private final MemoryAccount responses;
-private final WaitingReads waiting;
+    private final WaitingReads waiting;
 
     /**
      * @param renewals of the same lessor
@@ -88,7 +88,7 @@ private final WaitingReads waiting;
             Executor readers,
             MemoryAccount responses) {
         this.responses = responses;
-this.waiting = new WaitingReads(responses);
+        this.waiting = new WaitingReads(responses);
         this.lessor = lessor;
         this.attachedKeys = AttachedKeys.of(lessor);
         this.renewals = renewals;
@@ -181,24 +181,30 @@ this.waiting = new WaitingReads(responses);
             withMemory(call, () -> forward(request, completion));
             return;
         }
-        Calls.runOn(TimeToLives.executorFor(lessor, request, readers), call, context, () -> withMemory(call, () -> {
-            try (ResponseShare memory = ResponseShare.of(responses)) {
-                memory.take(TimeToLives.responseBytes(lessor, request, 1));
-                LeaseTimeToLiveResponse response = timeToLive(request);
-                if (response != null) {
-                    completion.complete(response);
-                } else {
-                    attachedKeys.await(
-                            eventLoop,
-                            completion.after(known -> timeToLive(request, call, context, eventLoop, completion)));
-                }
-            } catch (LeaseException e) {
-                forward(request, completion);
-}
-}));
+        Calls.runOn(
+                TimeToLives.executorFor(lessor, request, readers),
+                call,
+                context,
+                () -> withMemory(call, () -> {
+                    try (ResponseShare memory = ResponseShare.of(responses)) {
+                        memory.take(TimeToLives.responseBytes(lessor, request, 1));
+                        LeaseTimeToLiveResponse response = timeToLive(request);
+                        if (response != null) {
+                            completion.complete(response);
+                        } else {
+                            attachedKeys.await(
+                                    eventLoop,
+                                    completion.after(
+                                            known -> timeToLive(request, call, context, eventLoop, completion)));
+                        }
+                    } catch (LeaseException e) {
+                        forward(request, completion);
+                    }
+                }));
     }
 
-    private void forward(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) throws KvException {
+    private void forward(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion)
+            throws KvException {
         ResponseShare memory = ResponseShare.of(responses);
         memory.take(TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
         leader.timeToLive(

@@ -1,9 +1,7 @@
 package dev.cairn.rpc;
 
-import java.util.concurrent.Executor;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeReader;
@@ -11,6 +9,7 @@ import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import io.grpc.stub.ServerCallStreamObserver;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +30,8 @@ final class RangeStreamCall {
     private final ServerCallStreamObserver<EncodedRange> call;
     private final ResponseHeaders headers;
     private final long requestBytesMax;
-private final WaitingReads waiting;
-private final Executor readers;
+    private final WaitingReads waiting;
+    private final Executor readers;
 
     @GuardedBy("lock")
     private @Nullable RangeReader reader;
@@ -50,9 +49,11 @@ private final Executor readers;
             RangeRequest request,
             ServerCallStreamObserver<EncodedRange> call,
             ResponseHeaders headers,
-            long requestBytesMax, WaitingReads waiting, Executor readers) {
-this.waiting = waiting;
-this.readers = readers;
+            long requestBytesMax,
+            WaitingReads waiting,
+            Executor readers) {
+        this.waiting = waiting;
+        this.readers = readers;
         this.call = call;
         this.headers = headers;
         this.requestBytesMax = requestBytesMax;

@@ -1,11 +1,11 @@
 package dev.cairn.rpc;
 
-import dev.cairn.proto.EtcdError;
-import dev.cairn.member.api.EtcdErrors;
-import dev.cairn.mvcc.KvException;
-import dev.cairn.memory.MemoryAccount;
-import dev.cairn.member.thread.NanoClock;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.member.api.EtcdErrors;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.proto.EtcdError;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +63,10 @@ final class WaitingReads {
     private boolean polling;
 
     WaitingReads(MemoryAccount account) {
-        this(account, CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS, Runnable::run), NanoClock.SYSTEM);
+        this(
+                account,
+                CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS, Runnable::run),
+                NanoClock.SYSTEM);
     }
 
     /** @param afterPause runs the next round a little later */

@@ -1,7 +1,5 @@
 package dev.cairn.rpc;
 
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryAccount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -37,6 +35,8 @@ import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.thread.FairReads;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.version.Downgrades;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -338,10 +338,10 @@ class ServicesTest {
     }
 
     private LeaseService leases(Lessor lessor, Access access, Executor readers) {
-return leases(lessor, access, readers, store.responseMemory());
-}
+        return leases(lessor, access, readers, store.responseMemory());
+    }
 
-private LeaseService leases(Lessor lessor, Access access, Executor readers, MemoryAccount responses) {
+    private LeaseService leases(Lessor lessor, Access access, Executor readers, MemoryAccount responses) {
         return new LeaseService(
                 lessor,
                 new LeaseRenewals(
@@ -360,7 +360,7 @@ private LeaseService leases(Lessor lessor, Access access, Executor readers, Memo
                 access,
                 () -> 1,
                 readers,
-               responses);
+                responses);
     }
 
     @Test
@@ -378,7 +378,8 @@ private LeaseService leases(Lessor lessor, Access access, Executor readers, Memo
         lessor.promote(System.nanoTime(), 0);
         MemoryAccount tiny = store.memory().withLimit(MemoryUse.RESPONSES, 1).account(MemoryUse.RESPONSES);
         BindableService small = leases(lessor, withoutAuthentication(), Runnable::run, tiny)::bind;
-        assertThat(CalledService.call(small, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys).end())
+        assertThat(CalledService.call(small, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys)
+                        .end())
                 .isNotNull()
                 .satisfies(end -> assertThat(end.getDescription()).isEqualTo(EtcdError.RESPONSE_TOO_LARGE.message()));
         assertThat(CalledService.call(leases, LeaseGrpc.getLeaseTimeToLiveMethod(), withKeys)

@@ -1,13 +1,19 @@
 package dev.cairn.rpc;
 
-import dev.cairn.mvcc.ResponseShare;
-import dev.cairn.memory.MemoryAccount;
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
 
 class WaitingReadsTest {
     private final MemoryAccount account = MemoryPlan.ofHeap(1 << 30).account(MemoryUse.RESPONSES);

@@ -79,8 +79,8 @@ public final class MemoryAccount {
     }
 
     /**
-     * Counts a holder that knows its own size, in place of any earlier one. It neither takes nor releases bytes, so none
-     * can leak when its content is loaded or exchanged.
+     * Counts a holder that knows its own size, in place of any earlier one. It neither takes nor releases bytes, so
+     * none can leak when its content is loaded or exchanged.
      *
      * @param size is called on any thread; it must be fast, and must neither lock nor ask an account for its room
      */

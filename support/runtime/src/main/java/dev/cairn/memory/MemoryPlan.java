@@ -61,16 +61,18 @@ public final class MemoryPlan {
     /** Creates the plan of a proxy, which has a cache instead of a member's data. */
     public static MemoryPlan ofProxy(long heapBytes) {
         return without(
-                Set.of(MemoryUse.LEASES, MemoryUse.USERS, MemoryUse.LOG, MemoryUse.STORE, MemoryUse.COMPACTED), heapBytes);
+                Set.of(MemoryUse.LEASES, MemoryUse.USERS, MemoryUse.LOG, MemoryUse.STORE, MemoryUse.COMPACTED),
+                heapBytes);
     }
 
     private static MemoryPlan without(Set<MemoryUse> absent, long heapBytes) {
         return new MemoryPlan(heapBytes, absent, use -> heapBytes / use.limitDivisor);
     }
 
-    /** Creates a plan with empty accounts and one other limit, which simulations and tests can reach with little data. */
+    /** Creates an empty plan with one other limit, which simulations and tests can reach with little data. */
     public MemoryPlan withLimit(MemoryUse changed, long bytes) {
-        return new MemoryPlan(heapBytes, absent, use -> use == changed ? bytes : account(use).limit());
+        return new MemoryPlan(
+                heapBytes, absent, use -> use == changed ? bytes : account(use).limit());
     }
 
     public long heapBytes() {

@@ -9,7 +9,7 @@ import java.util.Locale;
  */
 public enum MemoryUse {
     /** Connections and their streams. */
-    CONNECTIONS(4, 4, Lifetime.STANDING),
+    CONNECTIONS(4, 3, Lifetime.STANDING),
     /** Requests, from their first byte to their response. That includes their wait as proposals. */
     REQUESTS(12, 4, Lifetime.IN_FLIGHT),
     /** Responses that are being built, or that wait for their clients. */

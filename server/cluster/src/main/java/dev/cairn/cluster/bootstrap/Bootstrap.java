@@ -1,7 +1,5 @@
 package dev.cairn.cluster.bootstrap;
 
-import dev.cairn.memory.MemoryCap;
-import dev.cairn.memory.MemoryPlan;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.gotext.GoErrors;
@@ -15,6 +13,8 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.memory.MemoryCap;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.recovery.Recovery;
@@ -40,7 +40,6 @@ public final class Bootstrap {
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
     /** The timeout for the version of another member. */
     private static final Duration REQUEST_LIMIT = Duration.ofSeconds(7);
-
 
     /**
      * The open files of a member.
@@ -87,7 +86,8 @@ public final class Bootstrap {
      * @throws StartException when the member cannot start; all resources are released then
      */
     public static Result run(
-            ServerConfig config, MemoryPlan memory,
+            ServerConfig config,
+            MemoryPlan memory,
             Storage medium,
             Consumer<Throwable> onStoreFailure,
             StorageMeter meter,
@@ -102,7 +102,8 @@ public final class Bootstrap {
                     .withFlush(
                             config.backendBatchInterval().toNanos(),
                             config.backendBatchLimit(),
-                            MemoryCap.OVERLAY.of(memory.heapBytes())).withMemory(memory)
+                            MemoryCap.OVERLAY.of(memory.heapBytes()))
+                    .withMemory(memory)
                     .withSmallFlushInterval(config.smallBatchInterval().toNanos())
                     .withCompaction(
                             config.compactionBatchLimit(),

@@ -1,7 +1,5 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.mvcc.ResponseShare;
-import dev.cairn.memory.MemoryAccount;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -14,7 +12,9 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.TimeToLives;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;

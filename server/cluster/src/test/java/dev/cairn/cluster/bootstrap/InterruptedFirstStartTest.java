@@ -1,6 +1,5 @@
 package dev.cairn.cluster.bootstrap;
 
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +11,7 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.storage.check.Findings;
@@ -128,7 +128,8 @@ class InterruptedFirstStartTest {
     @SuppressWarnings("NullAway") // A single member queries no services.
     private MemberIdentity startAndStop() throws Exception {
         Bootstrap.Result started = Bootstrap.run(
-                config, MemoryPlan.ofHeap(config.heapBytes()),
+                config,
+                MemoryPlan.ofHeap(config.heapBytes()),
                 disk,
                 failure -> {},
                 meter,

@@ -1,6 +1,5 @@
 package dev.cairn.cluster.bootstrap;
 
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.config.CommandLine;
@@ -10,6 +9,7 @@ import dev.cairn.fixtures.Samples;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.meter.StorageMeter;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.raft.message.IdSet;
 import dev.cairn.storage.directory.EtcdExport;
 import dev.cairn.storage.recovery.DiskStorage;
@@ -57,7 +57,8 @@ class TakenOverMemberTest {
     private Bootstrap.Result start() throws Exception {
         ServerConfig config = ((Outcome.Start) CommandLine.read(List.of("--data-dir=" + dataDir), Map.of())).config();
         return Bootstrap.run(
-                config, MemoryPlan.ofHeap(config.heapBytes()),
+                config,
+                MemoryPlan.ofHeap(config.heapBytes()),
                 new DiskStorage(config),
                 failure -> {},
                 new StorageMeter(new Metrics()),

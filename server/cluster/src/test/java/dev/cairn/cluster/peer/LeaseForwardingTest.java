@@ -1,8 +1,5 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryAccount;
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -12,6 +9,9 @@ import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -37,7 +37,8 @@ class LeaseForwardingTest {
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final Lessor lessor =
             new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
-    private final MemoryAccount responses = MemoryPlan.ofHeap(1 << 30).withLimit(MemoryUse.RESPONSES, 200_000).account(MemoryUse.RESPONSES);
+    private final MemoryAccount responses =
+            MemoryPlan.ofHeap(1 << 30).withLimit(MemoryUse.RESPONSES, 200_000).account(MemoryUse.RESPONSES);
     private final Router router = Router.plain();
 
     private int longReads;

@@ -1,10 +1,9 @@
 package dev.cairn.member.access;
 
-import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.MessageLite;
-import dev.cairn.auth.AuthStore;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;

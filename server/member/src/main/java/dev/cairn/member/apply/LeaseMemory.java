@@ -1,7 +1,7 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.memory.MemoryAccount;
 import dev.cairn.lease.Lessor;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
@@ -26,7 +26,7 @@ public final class LeaseMemory {
 
     private final Lessor lessor;
     private final MemoryAccount account;
-private final long lockBytes;
+    private final long lockBytes;
 
     /** Counts all leases in the account, also those that were loaded, or that other members have admitted. */
     public LeaseMemory(Lessor lessor, MemoryAccount account) {
@@ -39,7 +39,7 @@ private final long lockBytes;
     /** Whether the request may be proposed. At the limit, that is one that adds no lease and no key to a lease. */
     boolean hasRoomFor(InternalRaftRequestOrBuilder request) {
         long wantedBytes = lessor.heapBytes() + lessor.revocationBytes();
-if (wantedBytes < account.reserve() - lockBytes) {
+        if (wantedBytes < account.reserve() - lockBytes) {
             return true;
         }
         long bytesMax = Math.min(account.limit(), account.capacity() + lockBytes);

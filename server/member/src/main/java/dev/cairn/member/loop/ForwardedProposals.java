@@ -46,9 +46,9 @@ final class ForwardedProposals {
         }
     }
 
-long bytes() {
-return bytes + bytesBeyond;
-}
+    long bytes() {
+        return bytes + bytesBeyond;
+    }
 
     boolean isEmpty() {
         return waiting.isEmpty();

@@ -1,8 +1,8 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.ConfState;
 
@@ -25,17 +25,22 @@ final class LogRetention {
     private final long retainedEntries;
     private final long compactEvery;
     private final LoopLimits limits;
-private final MemoryAccount memory;
+    private final MemoryAccount memory;
     private final LoggedEntries dropped;
     private long compactedAt;
     private long bytesAfterCompaction;
 
-    LogRetention(MemoryRaftStorage storage, long retainedEntries, LoopLimits limits, MemoryAccount memory, LoggedEntries dropped) {
+    LogRetention(
+            MemoryRaftStorage storage,
+            long retainedEntries,
+            LoopLimits limits,
+            MemoryAccount memory,
+            LoggedEntries dropped) {
         this.storage = storage;
         this.retainedEntries = retainedEntries;
         this.compactEvery = Math.max(1, Math.min(retainedEntries, limits.compactEveryEntries()));
         this.limits = limits;
-this.memory = memory;
+        this.memory = memory;
         this.dropped = dropped;
     }
 

@@ -1,9 +1,9 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.memory.MemoryCap;
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryPlan;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.memory.MemoryCap;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 
 /**
  * The bounds of the queues and batches of the Raft, log and apply loops. A server uses {@link #forHeap}; the simulation
@@ -69,9 +69,9 @@ public record LoopLimits(
     /** Most sizes follow the memory plan, so that a small member also slows down before it runs out of memory. */
     public static LoopLimits forHeap(long heapBytes) {
         MemoryPlan plan = MemoryPlan.ofHeap(heapBytes);
-long queueBytesMax = MemoryCap.LOG_QUEUE.of(heapBytes);
-// The ports may overdraw their account to complete a request, and a proposal is longer than its request.
-long admittedBytes = plan.account(MemoryUse.REQUESTS).limit() + 3 * MemoryCap.REQUEST.of(heapBytes);
+        long queueBytesMax = MemoryCap.LOG_QUEUE.of(heapBytes);
+        // The ports may overdraw their account to complete a request, and a proposal is longer than its request.
+        long admittedBytes = plan.account(MemoryUse.REQUESTS).limit() + 3 * MemoryCap.REQUEST.of(heapBytes);
         return new LoopLimits(
                 /* proposalsMax= */ 10_000,
                 /* proposalBytesMax= */ admittedBytes,

@@ -1,10 +1,10 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.memory.MemoryAccount;
 import com.google.protobuf.ByteString;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.thread.Duty;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.RaftRole;
@@ -100,8 +100,8 @@ public final class RaftLoop implements Duty {
     private int ticksSinceMark;
     private volatile boolean overtaken;
 
-/** The size of the log in memory and of the forwarded proposals after the last round. */
-private volatile long heldBytes;
+    /** The size of the log in memory and of the forwarded proposals after the last round. */
+    private volatile long heldBytes;
 
     /** The last append response that was sent to a leader. */
     private @Nullable Message lastAcknowledgement;
@@ -121,13 +121,14 @@ private volatile long heldBytes;
             long tickMillis,
             long retainedEntries,
             LoopLimits limits,
-MemoryAccount memory,
+            MemoryAccount memory,
             LoggedEntries dropped,
             long nowNanos) {
         this.retention = new LogRetention(storage, retainedEntries, limits, memory, dropped);
         this.dropped = dropped;
         this.forwarded = new ForwardedProposals(limits, parts.proposals().timeoutNanos());
-memory.measure(() -> heldBytes + parts.inbox().queue().bytes() + parts.log().queue().bytes());
+        memory.measure(() ->
+                heldBytes + parts.inbox().queue().bytes() + parts.log().queue().bytes());
         this.heartbeats = new HeartbeatTimer(raft, parts.status());
         this.memberId = memberId;
         this.raft = raft;
@@ -164,7 +165,7 @@ memory.measure(() -> heldBytes + parts.inbox().queue().bytes() + parts.log().que
             work++;
         }
         heartbeats.publish();
-heldBytes = retention.bytes() + forwarded.bytes();
+        heldBytes = retention.bytes() + forwarded.bytes();
         parts.reads().applied(parts.apply().appliedIndex());
         return work;
     }

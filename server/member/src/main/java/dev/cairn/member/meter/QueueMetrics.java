@@ -1,14 +1,13 @@
 package dev.cairn.member.meter;
 
-import dev.cairn.memory.MemoryUse;
-import java.util.List;
+import dev.cairn.member.thread.QueueView;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
-import dev.cairn.member.apply.LeaseMemory;
-import dev.cairn.member.thread.QueueView;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import dev.cairn.watch.WatchHub;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.LongSupplier;
@@ -58,8 +57,12 @@ public final class QueueMetrics {
 
     /** The queue is full when one of the accounts is. Bursts of other work do not change its limit. */
     private void registerStanding(String name, List<MemoryAccount> accounts) {
-        LongSupplier used = () -> accounts.stream().mapToLong(MemoryAccount::used).sum();
-        LongSupplier room = () -> accounts.stream().mapToLong(account -> account.capacityAtRest() - account.used()).min().orElseThrow();
+        LongSupplier used =
+                () -> accounts.stream().mapToLong(MemoryAccount::used).sum();
+        LongSupplier room = () -> accounts.stream()
+                .mapToLong(account -> account.capacityAtRest() - account.used())
+                .min()
+                .orElseThrow();
         metrics.queueBytes.with(name).setSupplier(used::getAsLong);
         metrics.queueBytesMax.with(name).setSupplier(() -> used.getAsLong() + room.getAsLong());
     }

@@ -1,14 +1,13 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.memory.MemoryUse;
-import java.util.List;
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -17,6 +16,7 @@ import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,7 +29,8 @@ class LeaseMemoryTest {
             InternalRaftRequest.newBuilder().setLeaseGrant(LeaseGrantRequest.getDefaultInstance());
 
     private LeaseMemory limitedTo(long bytes) {
-        return new LeaseMemory(lessor, store.memory().withLimit(MemoryUse.LEASES, bytes).account(MemoryUse.LEASES));
+        return new LeaseMemory(
+                lessor, store.memory().withLimit(MemoryUse.LEASES, bytes).account(MemoryUse.LEASES));
     }
 
     private static PutRequest put(String key, long lease) {
@@ -87,8 +88,10 @@ class LeaseMemoryTest {
             plan.account(other).take(plan.account(other).room());
         }
 
-        assertThat(shared.hasRoomFor(InternalRaftRequest.newBuilder().setPut(put("further", 1)))).isFalse();
-        assertThat(shared.hasRoomFor(InternalRaftRequest.newBuilder().setPut(put("lock", 2)))).isTrue();
+        assertThat(shared.hasRoomFor(InternalRaftRequest.newBuilder().setPut(put("further", 1))))
+                .isFalse();
+        assertThat(shared.hasRoomFor(InternalRaftRequest.newBuilder().setPut(put("lock", 2))))
+                .isTrue();
         assertThat(shared.hasRoomFor(grant)).isTrue();
     }
 

@@ -1,12 +1,12 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.memory.MemoryUse;
 import static dev.cairn.member.apply.ApplyFixture.grant;
 import static dev.cairn.member.apply.ApplyFixture.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -24,7 +24,9 @@ class StoreAdmissionTest {
     private final List<EtcdError> refusals = new ArrayList<>();
     private final StoreAdmission admission = new StoreAdmission(
             new BackendQuota(1000, () -> member.bytesInUse),
-            new LeaseMemory(member.lessor, member.store.memory().withLimit(MemoryUse.LEASES, 1).account(MemoryUse.LEASES)),
+            new LeaseMemory(
+                    member.lessor,
+                    member.store.memory().withLimit(MemoryUse.LEASES, 1).account(MemoryUse.LEASES)),
             member.alarms,
             (request, completion) -> {
                 proposed.add(request);

@@ -1,10 +1,10 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
@@ -46,7 +46,12 @@ class LogRetentionTest {
     private LogRetention retention(long retained) {
         LogReader unused = new LogReader(wal.entries(), () -> {}, () -> {});
         LoggedEntries dropped = new LoggedEntries(storage, unused, retained, MemberLoops.LIMITS, () -> 0);
-        return new LogRetention(storage, retained, MemberLoops.LIMITS, MemoryPlan.ofHeap(512L << 20).account(MemoryUse.LOG), dropped);
+        return new LogRetention(
+                storage,
+                retained,
+                MemberLoops.LIMITS,
+                MemoryPlan.ofHeap(512L << 20).account(MemoryUse.LOG),
+                dropped);
     }
 
     private void apply(LogRetention retention, long entries, int bytes) {

@@ -1,7 +1,5 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.memory.MemoryPlan;
 import com.google.protobuf.ByteString;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
@@ -15,6 +13,8 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -163,7 +163,8 @@ public final class MemberLoops {
                 parts,
                 TICK_MILLIS,
                 setup.retainedEntries,
-                setup.limits, MemoryPlan.ofHeap(512L << 20).account(MemoryUse.LOG),
+                setup.limits,
+                MemoryPlan.ofHeap(512L << 20).account(MemoryUse.LOG),
                 dropped,
                 setup.nowNanos);
     }

@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -96,7 +97,7 @@ class GrpcProxyTest {
                         Duration.ZERO),
                 loops);
         opened.push(proxy);
-        ClientPort port = ClientPort.bind(((Outcome.Start) outcome).config(), loops, () -> proxy.content(pages -> {}));
+        ClientPort port = ClientPort.bind(((Outcome.Start) outcome).config(), MemoryPlan.ofHeap(1 << 30), loops, () -> proxy.content(pages -> {}));
         opened.push(() -> port.stop(Duration.ZERO));
         port.serve();
         InetSocketAddress address = (InetSocketAddress) port.addresses().get(0);

@@ -1,6 +1,5 @@
 package dev.cairn.storage.snapshot;
 
-import dev.cairn.memory.MemoryCap;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -9,6 +8,7 @@ import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.crypto.Digests;
 import dev.cairn.member.version.ServerVersion;
+import dev.cairn.memory.MemoryCap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -30,7 +30,8 @@ import java.util.List;
 public final class DatabaseFile implements TableSource, AutoCloseable {
     /** The largest value of a pair, which is far more than etcd accepts in a request. */
     static final int PAIR_BYTES_MAX = (int) Math.min(
-            BoltFile.VALUE_BYTES_MAX, MemoryCap.LOADED_VALUE.of(Runtime.getRuntime().maxMemory()));
+            BoltFile.VALUE_BYTES_MAX,
+            MemoryCap.LOADED_VALUE.of(Runtime.getRuntime().maxMemory()));
 
     private static final int DIGEST_BYTES = 32;
 

@@ -23,8 +23,8 @@ public final class CairnMetrics {
     public final Family<Gauge> queueEntriesMax;
     public final Family<Gauge> queueBytes;
     public final Family<Gauge> queueBytesMax;
-public final Family<Gauge> memoryUsedBytes;
-public final Family<Gauge> memoryCapacityBytes;
+    public final Family<Gauge> memoryUsedBytes;
+    public final Family<Gauge> memoryCapacityBytes;
 
     private final Family<Gauge> loopStalled;
     private final Family<Counter> loopStalls;
@@ -53,8 +53,12 @@ public final Family<Gauge> memoryCapacityBytes;
                 "cairn_audit_refusals_counted_total",
                 "Refused calls that the audit has counted without a line for each.");
         auditFailing = registry.gauge("cairn_audit_failing", "Whether the audit cannot be written.");
-memoryUsedBytes = registry.gauges("cairn_memory_used_bytes", "Heap that an account of the memory plan holds.", "account");
-memoryCapacityBytes = registry.gauges("cairn_memory_capacity_bytes", "Heap that an account can hold beside what the others hold now.", "account");
+        memoryUsedBytes =
+                registry.gauges("cairn_memory_used_bytes", "Heap that an account of the memory plan holds.", "account");
+        memoryCapacityBytes = registry.gauges(
+                "cairn_memory_capacity_bytes",
+                "Heap that an account can hold beside what the others hold now.",
+                "account");
         queueEntries = registry.gauges("cairn_queue_entries", "Pending entries of a bounded queue.", "queue");
         queueEntriesMax = registry.gauges(
                 "cairn_queue_entries_max", "Maximum number of pending entries of a bounded queue.", "queue");

@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
 import dev.cairn.http2.DenseRequests;
+import dev.cairn.http2.PortMemory;
 import dev.cairn.threads.FairExecutor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
@@ -16,15 +17,11 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses single requests whose decoding the heap could not hold. Two bytes of a message can become an object of 64, so
+ * Refuses single requests whose decoding could never fit. Two bytes of a message can become an object of 64, so
  * the limit on its length is not enough. Stateless.
  */
 public final class RequestLimits {
-    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
     private static final int OBJECT_BYTES = 64;
-
-    /** The objects of one decoded request get a quarter of the heap. */
-    public static final long OBJECTS_MAX = HEAP_BYTES / 4 / OBJECT_BYTES;
 
     public static final String TOO_MANY_OBJECTS = "the request has more fields than this member has memory for";
 
@@ -37,27 +34,29 @@ public final class RequestLimits {
     /** Protobuf refuses deeper messages itself. */
     private static final int DEPTH_MAX = 100;
 
-    /** The longest body that the default settings allow. */
-    private static final int USUAL_BODY_BYTES = 4 << 20;
-
     private RequestLimits() {}
+
+    /** The maximum number of objects in one decoded request. */
+    public static long objectsMax(PortMemory memory) {
+        return memory.requestBytesMax() / OBJECT_BYTES;
+    }
 
     /**
      * The maximum length of a request in JSON, which is a third longer than its binary form if it consists of bytes.
-     * Parsing takes about five times that.
      */
-    public static int bodyBytesMax(int messageBytesMax) {
-        return (int) Math.min(2L * messageBytesMax, Math.max(USUAL_BODY_BYTES, Math.min(HEAP_BYTES / 16, 1 << 30)));
+    public static int bodyBytesMax(int messageBytesMax, PortMemory memory) {
+        long fitting = Math.min(memory.requestBytesMax() / PortMemory.LONG_BODY_COPIES, 1 << 30);
+        return (int) Math.min(2L * messageBytesMax, Math.max(PortMemory.USUAL_BODY_BYTES, fitting));
     }
 
     /** Returns a marshaller that counts the fields of a long request before it decodes them. */
-    public static <Q> Marshaller<Q> counting(Marshaller<Q> marshaller, FairExecutor decoders) {
+    public static <Q> Marshaller<Q> counting(Marshaller<Q> marshaller, FairExecutor decoders, long objectsMax) {
         return marshaller instanceof PrototypeMarshaller<Q> typed && typed.getMessagePrototype() instanceof Message type
-                ? new Counting<>(typed, type.getDescriptorForType(), decoders)
+                ? new Counting<>(typed, type.getDescriptorForType(), decoders, objectsMax)
                 : marshaller;
     }
 
-    private record Counting<Q>(PrototypeMarshaller<Q> inner, Descriptor type, FairExecutor decoders)
+    private record Counting<Q>(PrototypeMarshaller<Q> inner, Descriptor type, FairExecutor decoders, long objectsMax)
             implements PrototypeMarshaller<Q>, DenseRequests {
         @Override
         public long countObjects(InputStream request) {
@@ -72,7 +71,7 @@ public final class RequestLimits {
         /** Checks the limit too, because grpc-java's transport does not call {@link #countObjects}. */
         @Override
         public Q parse(InputStream stream) {
-            checkedCount(stream, FIELD_BYTES_MIN * OBJECTS_MAX / UNKNOWN_FIELD_OBJECTS);
+            checkedCount(stream, FIELD_BYTES_MIN * objectsMax / UNKNOWN_FIELD_OBJECTS);
             return inner.parse(stream);
         }
 
@@ -85,7 +84,7 @@ public final class RequestLimits {
                 stream.mark(Integer.MAX_VALUE);
                 long objects = objects(CodedInputStream.newInstance(stream, BUFFER_BYTES), type, 0);
                 stream.reset();
-                if (objects > OBJECTS_MAX) {
+                if (objects > objectsMax) {
                     throw Status.RESOURCE_EXHAUSTED
                             .withDescription(TOO_MANY_OBJECTS)
                             .asRuntimeException();

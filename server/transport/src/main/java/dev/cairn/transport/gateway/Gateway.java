@@ -124,7 +124,8 @@ public final class Gateway implements HttpHandler {
             requests.addWholeBody(body);
         }
         CompletableFuture<HttpResponse> response = new CompletableFuture<>();
-        Runnable start = () -> readBody(arriving, requests, start(method, headers, connection, requests, response));
+        Runnable start = () -> readBody(
+                arriving, valueBytesMax(connection), requests, start(method, headers, connection, requests, response));
         if (method.getType().clientSendsOneMessage()) {
             requests.whenDecoded(() -> startWithOnly(requests, start, response));
             startWithOnly(requests, start, response);
@@ -180,11 +181,11 @@ public final class Gateway implements HttpHandler {
         return call;
     }
 
-    private void readBody(@Nullable StreamingBody body, JsonRequests<?> requests, GatewayCall<?, ?> call) {
+    private void readBody(
+            @Nullable StreamingBody body, int valueBytesMax, JsonRequests<?> requests, GatewayCall<?, ?> call) {
         if (body == null) {
             return;
         }
-        int valueBytesMax = valueBytesMax();
         RequestStream intake =
                 new RequestStream(requests, valueBytesMax, body::read, length -> call.refuse(length, valueBytesMax));
         requests.whenTaken(intake::drain);
@@ -205,8 +206,8 @@ public final class Gateway implements HttpHandler {
     }
 
     /** Maximum length of a request in JSON. */
-    private int valueBytesMax() {
-        return RequestLimits.bodyBytesMax(messageBytesMax);
+    private int valueBytesMax(HttpConnection connection) {
+        return RequestLimits.bodyBytesMax(messageBytesMax, connection.memory().port());
     }
 
     private HttpResponse upgraded(HttpRequest request) {
@@ -229,11 +230,12 @@ public final class Gateway implements HttpHandler {
             MethodDescriptor<Q, ?> called, CallHeaders headers, HttpConnection connection) {
         MethodDescriptor<Q, R> method = typed(called);
         JsonRequests<Q> requests = requestsOf(method, connection);
-        return new WebSocketSession<>(connection.eventLoop(), requests, method.getType(), valueBytesMax(), session -> {
-            GatewayCall<Q, ?> call = open(method, headers, connection, requests, session);
-            call.start(headers);
-            return call;
-        });
+        return new WebSocketSession<>(
+                connection.eventLoop(), requests, method.getType(), valueBytesMax(connection), session -> {
+                    GatewayCall<Q, ?> call = open(method, headers, connection, requests, session);
+                    call.start(headers);
+                    return call;
+                });
     }
 
     private <Q, R extends Message> GatewayCall<Q, ?> open(

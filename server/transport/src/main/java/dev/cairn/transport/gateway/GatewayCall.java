@@ -1,7 +1,8 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
-import dev.cairn.http2.RequestMemory;
+import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.http2.ResponsePermits;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.calls.Response;
 import dev.cairn.transport.http.HttpConnection;
@@ -15,6 +16,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -91,7 +93,11 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     private final Requests<Q> requests;
     private final Output output;
     private final int messageBytesMax;
-    private final Context.CancellableContext context = Context.ROOT.withCancellation();
+    private final Context.CancellableContext context;
+
+    /** Ends when the call holds no response any more. A long one is still being written after the call has ended. */
+    private final Context.CancellableContext sending = Context.ROOT.withCancellation();
+
     private final Attributes attributes;
     private final AtomicInteger unsent = new AtomicInteger();
 
@@ -100,6 +106,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     private int wanted;
     private int received;
     private int sent;
+    private int openMessages;
     private boolean halfClosed;
     private boolean pumping;
     private boolean wasReady;
@@ -129,6 +136,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
         this.typedMethod = typedMethod;
         this.connection = connection;
         this.eventLoop = connection.eventLoop();
+        this.context = ResponsePermits.ofCall(connection.memory(), sending).withCancellation();
         this.tracer = tracer;
         this.requests = requests;
         this.output = output;
@@ -137,7 +145,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
         // on either.
         this.attributes = Attributes.newBuilder()
                 .set(CallAttributes.EVENT_LOOP, eventLoop)
-                .set(RequestMemory.OF_CONNECTION, connection.memory())
+                .set(ConnectionMemory.KEY, connection.memory())
                 .set(HttpOrigin.KEY, new HttpOrigin(console, connection.session()))
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.remoteAddress())
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, connection.localAddress())
@@ -177,6 +185,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     /** The client has disconnected. */
     void cancel() {
         output.cancel();
+        sending.cancel(null);
         giveUp();
     }
 
@@ -213,6 +222,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     private void end(Status status) {
         ended = true;
         requests.close();
+        endSendingIfDone();
         Future<?> timer = deadline;
         if (timer != null) {
             timer.cancel(false);
@@ -378,7 +388,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             int length = encoded.available();
             count(length);
             if (length > WHOLE_BYTES_MAX) {
-                output.message(new LongMessage(type(), encoded, length, preview(message, encoded)));
+                output.message(new LongMessage(type(), new OpenMessage(encoded), length, preview(message, encoded)));
                 return;
             }
             try (encoded) {
@@ -386,6 +396,31 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    private void endSendingIfDone() {
+        if (ended && openMessages == 0) {
+            sending.cancel(null);
+        }
+    }
+
+    /** A long response, which the output closes when it has written or abandoned it. */
+    private final class OpenMessage extends FilterInputStream {
+        OpenMessage(InputStream encoded) {
+            super(encoded);
+            openMessages++;
+        }
+
+        @Override
+        public void close() throws IOException {
+            InputStream encoded = in;
+            if (encoded != null) {
+                in = null;
+                openMessages--;
+                endSendingIfDone();
+                encoded.close();
+            }
         }
     }
 

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * bound their number. Confined to one thread.
  */
 final class JsonFramer {
+    private final long objectsMax;
     private byte[] bytes = new byte[0];
 
     // start <= scanned <= end
@@ -25,6 +26,10 @@ final class JsonFramer {
     private long decodedBytes;
     private boolean inString;
     private boolean escaped;
+
+    JsonFramer(long objectsMax) {
+        this.objectsMax = objectsMax;
+    }
 
     /** Takes ownership of the array. */
     void add(byte[] more) {
@@ -97,7 +102,7 @@ final class JsonFramer {
                 commas++;
             } else if (c == '{' || c == '[') {
                 depth++;
-                if (++containers > RequestLimits.OBJECTS_MAX) {
+                if (++containers > objectsMax) {
                     throw new JsonFormatException(RequestLimits.TOO_MANY_OBJECTS);
                 }
             } else if ((c == '}' || c == ']') && --depth == 0) {

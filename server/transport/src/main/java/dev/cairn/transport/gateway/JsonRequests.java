@@ -1,11 +1,15 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
+import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.http2.Holding;
 import dev.cairn.http2.OffloadedTask;
 import dev.cairn.http2.OffloadedTask.CheckedSupplier;
-import dev.cairn.http2.RequestMemory;
+import dev.cairn.http2.PortMemory;
+import dev.cairn.http2.Reservation;
 import dev.cairn.threads.FairExecutor;
 import dev.cairn.threads.OutOfMemory;
+import dev.cairn.transport.calls.RequestLimits;
 import dev.cairn.transport.http.HttpConnection;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
@@ -20,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * ignored. A dense request is decoded in a pool, and later ones wait for it. Confined to the event loop of the call.
  */
 final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
-    private JsonFramer framer = new JsonFramer();
+    private JsonFramer framer;
+    private final ConnectionMemory memory;
     private final MessageReader reader;
-    private final RequestMemory.Holding held;
-    private final RequestMemory.Holding dense;
+    private final Holding held;
     private final Executor decoder;
     private final Executor eventLoop;
     private final Message prototype;
@@ -36,6 +40,12 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     private Runnable whenTaken = () -> {};
     private Runnable whenDecoded = () -> {};
 
+    /** The memory of the dense request that is next, or was the only one. */
+    private @Nullable Reservation dense;
+
+    /** The text of that request, unless it is counted as a body. */
+    private final Holding denseText;
+
     /** The dense request that is next; null if there is none. */
     private @Nullable OffloadedTask<?, ?> decoding;
 
@@ -44,8 +54,10 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
 
     JsonRequests(
             MessageReader reader, MethodDescriptor<Q, ?> method, HttpConnection connection, FairExecutor decoders) {
-        this.held = connection.memory().arriving();
-        this.dense = connection.memory().standing();
+        this.memory = connection.memory();
+        this.framer = newFramer();
+        this.denseText = memory.buffered();
+        this.held = memory.arriving();
         this.decoder = decoders.of(connection.remoteAddress());
         this.eventLoop = connection.eventLoop();
         this.reader = reader;
@@ -85,15 +97,15 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
      * Counts the data that waits for more data, or for the call. Data that came with the request is counted with it.
      */
     void count() {
-        held.resize(over || one ? 0 : RequestMemory.countOfBody(framer.capacity()));
+        held.resize(over || one ? 0 : PortMemory.countOfBody(framer.capacity()));
     }
 
     @Override
     public void close() {
         over = true;
-        framer = new JsonFramer();
+        framer = newFramer();
         held.release();
-        dense.release();
+        releaseDense();
         decoded = null;
         if (decoding != null) {
             decoding.cancel();
@@ -124,12 +136,12 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
      */
     boolean takeOnly() throws JsonFormatException {
         Message request = read();
-        if (request == null && (decoding != null || !complete)) {
+        if (request == null && (isDecoding() || !complete)) {
             return false;
         }
         only = typed(request == null ? prototype : request);
         one = true;
-        framer = new JsonFramer();
+        framer = newFramer();
         return true;
     }
 
@@ -147,11 +159,11 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
         try {
             Message request = read();
             if (request != null) {
-                dense.release();
+                releaseDense();
                 whenTaken.run();
                 return typed(request);
             }
-            over = complete && decoding == null;
+            over = complete && !isDecoding();
             if (starved && held() > 0) {
                 // Reading may be paused. It resumes in a task, because it may add data at once.
                 eventLoop.execute(whenTaken);
@@ -170,7 +182,7 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
             decoding = null;
             return outcome.get();
         }
-        if (decoding != null) {
+        if (isDecoding()) {
             return null;
         }
         byte[] json = framer.next(complete);
@@ -190,9 +202,44 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
             // These bytes are no longer arriving, so their wait must not be taken for a stall of the client.
             count();
         }
-        if (!dense.tryResize(decodedBytes + (wholeBody ? 0 : json.length))) {
-            throw RequestMemory.NO_ROOM.asRuntimeException();
+        if (!memory.fitsAlone(decodedBytes)) {
+            throw PortMemory.NO_ROOM.asRuntimeException();
         }
+        denseText.resize(wholeBody ? 0 : json.length);
+        dense = memory.toDecode();
+        if (dense.request(decodedBytes, () -> offloadAfterWait(json))) {
+            offload(json);
+        }
+    }
+
+    private void offloadAfterWait(byte[] json) {
+        try {
+            offload(json);
+        } catch (StatusRuntimeException e) {
+            decoded = () -> {
+                throw e;
+            };
+            whenDecoded.run();
+        }
+    }
+
+    private boolean isDecoding() {
+        return decoding != null || (dense != null && dense.isWaiting());
+    }
+
+    private void releaseDense() {
+        denseText.release();
+        if (dense != null) {
+            dense.release();
+            dense = null;
+        }
+    }
+
+    private JsonFramer newFramer() {
+        return new JsonFramer(RequestLimits.objectsMax(memory.port()));
+    }
+
+    private void offload(byte[] json) {
         CheckedSupplier<Message, JsonFormatException> work = () -> decode(json);
         try {
             decoding = OffloadedTask.start(decoder, work, eventLoop, outcome -> {
@@ -200,7 +247,7 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
                 whenDecoded.run();
             });
         } catch (RejectedExecutionException e) {
-            throw RequestMemory.NO_ROOM.withCause(e).asRuntimeException();
+            throw PortMemory.NO_ROOM.withCause(e).asRuntimeException();
         }
     }
 

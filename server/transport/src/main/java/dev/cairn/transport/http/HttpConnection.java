@@ -1,6 +1,6 @@
 package dev.cairn.transport.http;
 
-import dev.cairn.http2.RequestMemory;
+import dev.cairn.http2.ConnectionMemory;
 import java.net.SocketAddress;
 import java.util.concurrent.ScheduledExecutorService;
 import javax.net.ssl.SSLSession;
@@ -25,8 +25,8 @@ public interface HttpConnection {
     }
 
     /** Counts what a handler keeps for the client, beyond the request itself. */
-    default RequestMemory.Share memory() {
-        return RequestMemory.unlimited();
+    default ConnectionMemory memory() {
+        return ConnectionMemory.unlimited();
     }
 
     /** Whether the client is known to be gone. Any thread. */

@@ -3,9 +3,9 @@ package dev.cairn.transport.net;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.http2.GrpcSettings;
-import dev.cairn.http2.RequestMemory;
-import dev.cairn.http2.ResponseBacklog;
+import dev.cairn.http2.PortMemory;
 import dev.cairn.incident.Incident;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.transport.calls.OverloadIncidents;
 import dev.cairn.transport.calls.RequestLimits;
 import dev.cairn.transport.http.EarlyDiagnosis;
@@ -83,8 +83,7 @@ public final class ClientPort {
     private final EventLoops loops;
     private final Duration firstBytesLimit;
     private final @Nullable ServerTls tls;
-    private final RequestMemory memory;
-    private final ResponseBacklog backlog;
+    private final PortMemory memory;
 
     /** Null if the port has only metrics URLs. */
     private final @Nullable ServedMethods methods;
@@ -94,6 +93,7 @@ public final class ClientPort {
 
     private ClientPort(
             ServerConfig config,
+            PortMemory memory,
             EventLoops loops,
             Duration firstBytesLimit,
             @Nullable ServerTls tls,
@@ -103,14 +103,10 @@ public final class ClientPort {
         this.config = config;
         this.loops = loops;
         this.firstBytesLimit = firstBytesLimit;
-        this.backlog = ResponseBacklog.ofHeap(config.heapBytes(), new OverloadIncidents());
-        // A very small heap must still have room for a few of the longest requests.
-        this.memory = new RequestMemory(
-                Math.max(config.heapBytes() / 4, 3L * RequestLimits.bodyBytesMax(messageBytesMax(config))),
-                new OverloadIncidents());
-        this.http = new HttpListeners(gate, loops, firstBytesLimit, config.socketReusePort(), memory, backlog);
+        this.memory = memory;
+        this.http = new HttpListeners(gate, loops, firstBytesLimit, config.socketReusePort(), memory, true);
         this.metrics = new HttpListeners(
-                metricsGate, loops, firstBytesLimit, config.socketReusePort(), HttpListeners.memoryApart(), backlog);
+                metricsGate, loops, firstBytesLimit, config.socketReusePort(), HttpListeners.memoryApart(), true);
     }
 
     /**
@@ -137,18 +133,22 @@ public final class ClientPort {
     /**
      * Binds all addresses, or none.
      *
+     * @param plan has the accounts of connections, requests and responses
      * @param content not called before {@link #serve} or {@link #serveMetrics}, and must not wait from then on
      * @throws IOException when an address cannot be bound or TLS cannot be set up; the message names the address or the
      *     file
      */
-    public static ClientPort bind(ServerConfig config, EventLoops loops, Supplier<Content> content) throws IOException {
-        return bind(config, loops, content, FIRST_BYTES_LIMIT);
+    public static ClientPort bind(ServerConfig config, MemoryPlan plan, EventLoops loops, Supplier<Content> content)
+            throws IOException {
+        return bind(config, plan, loops, content, FIRST_BYTES_LIMIT);
     }
 
-    static ClientPort bind(ServerConfig config, EventLoops loops, Supplier<Content> content, Duration firstBytesLimit)
+    static ClientPort bind(
+            ServerConfig config, MemoryPlan plan, EventLoops loops, Supplier<Content> content, Duration firstBytesLimit)
             throws IOException {
-        ServedMethods methods = new ServedMethods(content, loops.decoders());
-        ClientPort port = new ClientPort(config, loops, firstBytesLimit, ClientTls.of(config), methods);
+        PortMemory memory = new PortMemory(plan, new OverloadIncidents());
+        ServedMethods methods = new ServedMethods(content, loops.decoders(), RequestLimits.objectsMax(memory));
+        ClientPort port = new ClientPort(config, memory, loops, firstBytesLimit, ClientTls.of(config), methods);
         try {
             boolean httpApart = !config.listenClientHttpUrls().isEmpty();
             for (List<EtcdUrl> urls : byAddress(config.listenClientUrls())) {
@@ -176,7 +176,8 @@ public final class ClientPort {
 
     /** Like {@link #bind}, but only the metrics URLs. */
     public static ClientPort bindMetrics(ServerConfig config, EventLoops loops, HttpHandler pages) throws IOException {
-        ClientPort port = new ClientPort(config, loops, FIRST_BYTES_LIMIT, ClientTls.of(config), null);
+        ClientPort port = new ClientPort(
+                config, HttpListeners.memoryApart(), loops, FIRST_BYTES_LIMIT, ClientTls.of(config), null);
         try {
             port.bindMetrics(pages);
             return port;
@@ -231,7 +232,7 @@ public final class ClientPort {
     }
 
     /** The budget of the connections, their streams and their requests. */
-    public RequestMemory memory() {
+    public PortMemory memory() {
         return memory;
     }
 
@@ -261,9 +262,9 @@ public final class ClientPort {
         EtcdUrl url = urls.get(0);
         boolean secure = urls.stream().anyMatch(EtcdUrl::tls);
         int messageBytesMax = messageBytesMax(config);
-        int bodyBytesMax = RequestLimits.bodyBytesMax(messageBytesMax);
+        int bodyBytesMax = RequestLimits.bodyBytesMax(messageBytesMax, memory);
         FirstBytesHandler.Protocol http1 =
-                http == null ? null : after -> Http1Handler.install(after, http, bodyBytesMax, null, backlog);
+                http == null ? null : after -> Http1Handler.install(after, http, bodyBytesMax, null, memory);
         ProtocolDetection beginning = new ProtocolDetection(
                 gate,
                 firstBytesLimit,
@@ -278,8 +279,7 @@ public final class ClientPort {
                 config.grpcKeepaliveTimeout(),
                 config.grpcKeepaliveMinTime(),
                 firstBytesLimit,
-                READING_TURN,
-                config.heapBytes());
+                READING_TURN);
         ServerStreamTracer.Factory tracers = new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
@@ -295,7 +295,6 @@ public final class ClientPort {
                         beginning,
                         settings,
                         memory,
-                        backlog,
                         methods,
                         tracers,
                         options,
@@ -346,7 +345,7 @@ public final class ClientPort {
     private void bindHttp(
             HttpListeners listeners, ServingGate gate, EtcdUrl url, ConnectionLimit.Use use, HttpHandler handler)
             throws IOException {
-        int bodyBytesMax = RequestLimits.bodyBytesMax(messageBytesMax(config));
+        int bodyBytesMax = RequestLimits.bodyBytesMax(messageBytesMax(config), listeners.memory());
         SocketAddress address =
                 listeners.bind(url, use, handler, bodyBytesMax, front(gate, List.of(url), List.of(HTTP1)));
         addresses.add(address);

@@ -1,6 +1,8 @@
 package dev.cairn.transport.net;
 
-import dev.cairn.http2.RequestMemory;
+import dev.cairn.http2.BodyBuffer;
+import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.http2.Holding;
 import dev.cairn.transport.http.HttpResponse;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
@@ -16,15 +18,15 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpUtil;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
-import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes {@link Http1Request}s of what the codec has decoded. It collects a body in an array that grows with the bytes
- * received, and counts that towards the {@link RequestMemory}. Some requests are passed on before their bodies have
- * arrived, which then follow in parts. Confined to the connection's event loop.
+ * Makes {@link Http1Request}s of what the codec has decoded. It collects a body in a {@link BodyBuffer}, and does not
+ * read the socket while that waits for memory. Some requests are passed on before their bodies have arrived, which then
+ * follow in parts. Confined to the connection's event loop.
  */
 final class Http1Bodies extends ChannelInboundHandlerAdapter {
     private static final byte[] NO_BYTES = {};
@@ -33,15 +35,13 @@ final class Http1Bodies extends ChannelInboundHandlerAdapter {
     private static final HttpResponse NO_ROOM =
             HttpResponse.text(429, "too many requests are in progress at once; try again");
 
-    private final RequestMemory.Share memory;
+    private final ConnectionMemory memory;
     private final int bytesMax;
     private final Predicate<HttpRequest> early;
 
     private @Nullable HttpRequest head;
-    private RequestMemory.Holding held;
-    private long headBytes;
-    private byte[] body = NO_BYTES;
-    private int length;
+    private Holding held;
+    private @Nullable BodyBuffer body;
     private Http1Request.@Nullable ArrivingBody arriving;
     private boolean refused;
 
@@ -49,7 +49,7 @@ final class Http1Bodies extends ChannelInboundHandlerAdapter {
      * @param early selects the requests that are answered while their bodies arrive. A body of known length is
      *     collected anyway, because such a client does not wait for a response before it has sent the body.
      */
-    Http1Bodies(RequestMemory.Share memory, int bytesMax, Predicate<HttpRequest> early) {
+    Http1Bodies(ConnectionMemory memory, int bytesMax, Predicate<HttpRequest> early) {
         this.memory = memory;
         this.bytesMax = bytesMax;
         this.early = early;
@@ -77,7 +77,7 @@ final class Http1Bodies extends ChannelInboundHandlerAdapter {
     private void begin(ChannelHandlerContext ctx, HttpRequest request) {
         head = request;
         held = memory.arriving();
-        headBytes = request.uri().length();
+        long headBytes = request.uri().length();
         for (Map.Entry<String, String> header : request.headers()) {
             headBytes += Http1Codec.HEADER_BYTES
                     + header.getKey().length()
@@ -85,6 +85,7 @@ final class Http1Bodies extends ChannelInboundHandlerAdapter {
         }
         HttpResponse refusal = refusal(request);
         if (refusal != null || !held.tryResize(headBytes)) {
+            held.resize(headBytes);
             refuse(ctx, request, refusal == null ? NO_ROOM : refusal);
             return;
         }
@@ -93,7 +94,7 @@ final class Http1Bodies extends ChannelInboundHandlerAdapter {
         }
         if (HttpUtil.isTransferEncodingChunked(request) && early.test(request)) {
             arriving = new Http1Request.ArrivingBody(ctx.channel().config());
-            ctx.fireChannelRead(new Http1Request(request, NO_BYTES, arriving, null, held));
+            ctx.fireChannelRead(new Http1Request(request, NO_BYTES, arriving, null, held::release));
         }
     }
 
@@ -134,45 +135,54 @@ final class Http1Bodies extends ChannelInboundHandlerAdapter {
             }
             return;
         }
-        HttpResponse refusal = malformed ? MALFORMED : collect(request, content.content());
+        HttpResponse refusal = malformed ? MALFORMED : collect(ctx, request, content.content());
         if (refusal != null) {
             refuse(ctx, request, refusal);
         } else if (last) {
-            byte[] whole = length == body.length ? body : Arrays.copyOf(body, length);
-            forget();
-            ctx.fireChannelRead(new Http1Request(request, whole, null, null, held));
+            complete(ctx, request);
+        } else if (awaitsMemory()) {
+            ctx.channel().config().setAutoRead(false);
         }
     }
 
+    boolean awaitsMemory() {
+        return body != null && body.isWaiting();
+    }
+
     /** Returns the response if the part cannot be added, otherwise null. */
-    private @Nullable HttpResponse collect(HttpRequest request, ByteBuf part) {
-        long needed = (long) length + part.readableBytes();
-        if (needed > bytesMax) {
+    private @Nullable HttpResponse collect(ChannelHandlerContext ctx, HttpRequest request, ByteBuf part) {
+        if (body == null) {
+            long announced = HttpUtil.isTransferEncodingChunked(request) ? -1 : HttpUtil.getContentLength(request, -1L);
+            body = new BodyBuffer(
+                    memory, announced, bytesMax, () -> ctx.channel().config().setAutoRead(true));
+        }
+        if ((long) body.length() + part.readableBytes() > bytesMax) {
             return TOO_LARGE;
         }
-        if (needed > body.length) {
-            long capacity =
-                    Math.max(needed, Math.min(2L * body.length, HttpUtil.getContentLength(request, (long) bytesMax)));
-            if (!held.tryResize(headBytes + RequestMemory.countOfBody(capacity))) {
-                return NO_ROOM;
-            }
-            body = Arrays.copyOf(body, (int) capacity);
+        return body.add(part) ? null : NO_ROOM;
+    }
+
+    private void complete(ChannelHandlerContext ctx, HttpRequest request) {
+        if (awaitsMemory()) {
+            ctx.channel().config().setAutoRead(true);
         }
-        part.readBytes(body, length, part.readableBytes());
-        length = (int) needed;
-        return null;
+        Holding ofHead = held;
+        BodyBuffer whole = Objects.requireNonNull(body);
+        head = null;
+        body = null;
+        ctx.fireChannelRead(new Http1Request(request, whole.take(), null, null, () -> {
+            ofHead.release();
+            whole.release();
+        }));
     }
 
     private void refuse(ChannelHandlerContext ctx, HttpRequest request, HttpResponse refusal) {
         refused = true;
-        forget();
-        held.resize(headBytes);
-        ctx.fireChannelRead(new Http1Request(request, NO_BYTES, null, refusal, held));
-    }
-
-    private void forget() {
         head = null;
-        body = NO_BYTES;
-        length = 0;
+        if (body != null) {
+            body.release();
+            body = null;
+        }
+        ctx.fireChannelRead(new Http1Request(request, NO_BYTES, null, refusal, held::release));
     }
 }

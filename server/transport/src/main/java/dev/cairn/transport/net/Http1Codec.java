@@ -1,6 +1,7 @@
 package dev.cairn.transport.net;
 
-import dev.cairn.http2.RequestMemory;
+import dev.cairn.http2.Holding;
+import dev.cairn.http2.PortMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.CombinedChannelDuplexHandler;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Netty's codec of HTTP/1 for a server, with two additions. What the decoder holds counts towards the
- * {@link RequestMemory}. And after a request whose length is in doubt, nothing more is decoded, because its body could
+ * {@link PortMemory}. And after a request whose length is in doubt, nothing more is decoded, because its body could
  * be taken for the next request. Confined to the connection's event loop.
  */
 final class Http1Codec extends CombinedChannelDuplexHandler<HttpRequestDecoder, HttpResponseEncoder> {
@@ -50,12 +51,12 @@ final class Http1Codec extends CombinedChannelDuplexHandler<HttpRequestDecoder, 
     /** For each request without a response, whether its method is HEAD. The handlers bound their number. */
     private final Queue<Boolean> heads = new ArrayDeque<>(2);
 
-    Http1Codec(RequestMemory.Holding held) {
+    Http1Codec(Holding held) {
         init(new Decoder(held), new Encoder());
     }
 
     private final class Decoder extends HttpRequestDecoder {
-        private final RequestMemory.Holding held;
+        private final Holding held;
 
         /** The memory of the headers or trailers that are decoded, but not passed on yet. */
         private long pendingBytes;
@@ -73,7 +74,7 @@ final class Http1Codec extends CombinedChannelDuplexHandler<HttpRequestDecoder, 
         private @Nullable ChunkSizes chunks;
 
         /** As in Go, a line feed alone may end the request line and the headers, but not the size of a chunk. */
-        Decoder(RequestMemory.Holding held) {
+        Decoder(Holding held) {
             super(new HttpDecoderConfig()
                     .setMaxInitialLineLength(LINE_BYTES_MAX)
                     .setMaxHeaderSize(HEAD_BYTES_MAX)

@@ -1,8 +1,9 @@
 package dev.cairn.transport.net;
 
+import dev.cairn.http2.ConnectionMemory;
 import dev.cairn.http2.FullSocket;
-import dev.cairn.http2.RequestMemory;
-import dev.cairn.http2.ResponseBacklog;
+import dev.cairn.http2.Holding;
+import dev.cairn.http2.PortMemory;
 import dev.cairn.http2.SocketIntake;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.http.HttpConnection;
@@ -120,17 +121,18 @@ final class Http1Handler extends ChannelDuplexHandler {
     /**
      * @param inParts handles the requests that it knows before their bodies are complete, and passes on all others; may
      *     be null. Its requests may last for any time, so the idle limit then closes only a connection that is silent
-     * @param backlog counts what a client does not read; may be null
+     * @param memory counts what a client does not read; may be null
      */
     static void install(
             ChannelHandlerContext after,
             HttpHandler handler,
             int bodyBytesMax,
             @Nullable ChannelHandler inParts,
-            @Nullable ResponseBacklog backlog) {
+            @Nullable PortMemory memory) {
         // Each handler is added directly after the given one, so the last one comes first.
         String name = after.name();
-        SocketIntake intake = SocketIntake.takeOver(after.channel());
+        SocketIntake intake =
+                SocketIntake.takeOver(after.channel(), () -> memory == null ? PortMemory.unlimited() : memory);
 
         Http1Handler last = new Http1Handler(handler, bodyBytesMax, intake);
         after.pipeline().addAfter(name, null, last);
@@ -149,12 +151,8 @@ final class Http1Handler extends ChannelDuplexHandler {
             after.pipeline().addAfter(name, null, last.traffic);
         }
         after.pipeline().addAfter(name, null, new Http1Codec(intake.memory().arriving()));
-        if (backlog != null) {
-            after.pipeline()
-                    .addAfter(
-                            name,
-                            null,
-                            new FullSocket(backlog.share(after.channel().remoteAddress())));
+        if (memory != null) {
+            after.pipeline().addAfter(name, null, new FullSocket(intake.memory()));
         }
     }
 
@@ -238,7 +236,7 @@ final class Http1Handler extends ChannelDuplexHandler {
         if (lastResponse) {
             // The codec remembers each request without a response.
             ctx.channel().config().setAutoRead(false);
-            request.held().release();
+            request.release().run();
             return;
         }
         if (!inWork && waiting.isEmpty() && ctx.channel().isWritable()) {
@@ -342,7 +340,7 @@ final class Http1Handler extends ChannelDuplexHandler {
         }
         if (close) {
             lastResponse = true;
-            waiting.forEach(unanswered -> unanswered.held().release());
+            waiting.forEach(unanswered -> unanswered.release().run());
             waiting.clear();
             ChannelPromise promise = closing;
             if (promise != null) {
@@ -587,9 +585,9 @@ final class Http1Handler extends ChannelDuplexHandler {
 
     /** Counts the frame that is incomplete. */
     private static final class CountedFrames extends WebSocket13FrameDecoder {
-        private final RequestMemory.Holding held;
+        private final Holding held;
 
-        CountedFrames(RequestMemory.Holding held, int bytesMax) {
+        CountedFrames(Holding held, int bytesMax) {
             super(true, false, bytesMax);
             this.held = held;
         }
@@ -606,16 +604,16 @@ final class Http1Handler extends ChannelDuplexHandler {
     private final class Connection implements HttpConnection {
         private final ChannelHandlerContext ctx;
         private final Http1Request.@Nullable ArrivingBody arriving;
-        private final RequestMemory.Holding held;
+        private final Runnable release;
 
         Connection(ChannelHandlerContext ctx, Http1Request request) {
             this.ctx = ctx;
             this.arriving = request.arriving();
-            this.held = request.held();
+            this.release = request.release();
         }
 
         void end() {
-            held.release();
+            release.run();
             if (arriving != null) {
                 arriving.giveUp();
             }
@@ -627,7 +625,7 @@ final class Http1Handler extends ChannelDuplexHandler {
         }
 
         @Override
-        public RequestMemory.Share memory() {
+        public ConnectionMemory memory() {
             return intake.memory();
         }
 
@@ -704,7 +702,8 @@ final class Http1Handler extends ChannelDuplexHandler {
     }
 
     private void onIdleLimit(ChannelHandlerContext ctx) {
-        if (traffic.getAndClear()) {
+        Http1Bodies bodies = ctx.pipeline().get(Http1Bodies.class);
+        if (traffic.getAndClear() || (bodies != null && bodies.awaitsMemory())) {
             restartIdleTimer(ctx);
         } else {
             ctx.close();

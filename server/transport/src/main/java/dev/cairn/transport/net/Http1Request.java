@@ -1,6 +1,5 @@
 package dev.cairn.transport.net;
 
-import dev.cairn.http2.RequestMemory;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.StreamingBody;
 import io.grpc.netty.shaded.io.netty.channel.ChannelConfig;
@@ -16,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param body empty if it is still arriving
  * @param arriving null if the body is complete
  * @param refusal the response if the request cannot be served, after which the connection ends; otherwise null
- * @param held counts the head and the body until the response has ended
+ * @param release returns the memory of the head and the body; it runs when the response has ended
  */
 record Http1Request(
         HttpRequest head,
         byte[] body,
         @Nullable ArrivingBody arriving,
         @Nullable HttpResponse refusal,
-        RequestMemory.Holding held) {
+        Runnable release) {
     /** A body that its handler reads in parts. Confined to the connection's event loop. */
     static final class ArrivingBody implements StreamingBody {
         private final ChannelConfig connection;

@@ -1,7 +1,7 @@
 package dev.cairn.transport.net;
 
+import dev.cairn.http2.ConnectionMemory;
 import dev.cairn.http2.HttpRequestHandler;
-import dev.cairn.http2.RequestMemory;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;
@@ -156,8 +156,8 @@ final class Http2RequestHandler implements HttpRequestHandler {
         }
 
         @Override
-        public RequestMemory.Share memory() {
-            return Objects.requireNonNull(attributes.get(RequestMemory.OF_CONNECTION));
+        public ConnectionMemory memory() {
+            return Objects.requireNonNull(attributes.get(ConnectionMemory.KEY));
         }
 
         @Override

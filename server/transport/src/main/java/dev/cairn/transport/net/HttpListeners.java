@@ -1,9 +1,9 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.config.EtcdUrl;
-import dev.cairn.http2.RequestMemory;
-import dev.cairn.http2.ResponseBacklog;
+import dev.cairn.http2.PortMemory;
 import dev.cairn.incident.Incident;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.transport.calls.OverloadIncidents;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;
@@ -54,26 +54,29 @@ public final class HttpListeners {
                                     .asLast()),
                     0));
 
+    /** Peers and probes get the accounts of a member with this heap, which are a few MiB each. */
+    private static final long APART_HEAP_BYTES = 32 << 20;
+
     private final ServingGate gate;
     private final EventLoops loops;
     private final Duration firstBytesLimit;
     private final boolean reusePort;
-    private final RequestMemory memory;
-    private final @Nullable ResponseBacklog backlog;
+    private final PortMemory memory;
+    private final boolean countsResponses;
     private final List<Channel> listeners = new ArrayList<>();
     private final List<Path> socketFiles = new ArrayList<>();
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-    /** @param backlog null if the responses have bounds of their own, as those to other members */
+    /** @param countsResponses false if the responses have bounds of their own, as those to other members */
     HttpListeners(
             ServingGate gate,
             EventLoops loops,
             Duration firstBytesLimit,
             boolean reusePort,
-            RequestMemory memory,
-            @Nullable ResponseBacklog backlog) {
+            PortMemory memory,
+            boolean countsResponses) {
         this.memory = memory;
-        this.backlog = backlog;
+        this.countsResponses = countsResponses;
         this.gate = gate;
         this.loops = loops;
         this.firstBytesLimit = firstBytesLimit;
@@ -86,12 +89,16 @@ public final class HttpListeners {
      * @param reusePort whether to set SO_REUSEPORT
      */
     public static HttpListeners on(EventLoops loops, boolean reusePort) {
-        return new HttpListeners(new ServingGate(), loops, FIRST_BYTES_LIMIT, reusePort, memoryApart(), null);
+        return new HttpListeners(new ServingGate(), loops, FIRST_BYTES_LIMIT, reusePort, memoryApart(), false);
     }
 
     /** Peers and probes have memory of their own, so that clients cannot keep them out. Their requests are short. */
-    static RequestMemory memoryApart() {
-        return new RequestMemory(Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 16), new OverloadIncidents());
+    static PortMemory memoryApart() {
+        return new PortMemory(MemoryPlan.ofHeap(APART_HEAP_BYTES), new OverloadIncidents());
+    }
+
+    PortMemory memory() {
+        return memory;
     }
 
     /** Binds one address without TLS. See the other {@code bind}. */
@@ -163,7 +170,8 @@ public final class HttpListeners {
                     gate,
                     firstBytesLimit,
                     null,
-                    after -> Http1Handler.install(after, handler, bodyBytesMax, inParts.get(), backlog),
+                    after -> Http1Handler.install(
+                            after, handler, bodyBytesMax, inParts.get(), countsResponses ? memory : null),
                     early);
             channel.pipeline().addLast(front == null ? first : front.apply(first));
         });

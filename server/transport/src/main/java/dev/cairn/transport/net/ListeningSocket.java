@@ -1,7 +1,7 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.config.EtcdUrl;
-import dev.cairn.http2.RequestMemory;
+import dev.cairn.http2.PortMemory;
 import dev.cairn.http2.SocketIntake;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -35,6 +35,12 @@ final class ListeningSocket {
      */
     private static final int ACCEPTS_PER_POLL = 256;
 
+    /**
+     * The kernel takes no more data for a client while this much is unsent. It would otherwise take megabytes, behind
+     * which the response to a renewal waits for seconds on a slow link. Data in flight is not limited.
+     */
+    private static final long UNSENT_BYTES = 128 << 10;
+
     private ListeningSocket() {}
 
     /**
@@ -62,7 +68,7 @@ final class ListeningSocket {
     static Channel open(
             EtcdUrl url,
             ConnectionLimit.Use use,
-            RequestMemory memory,
+            PortMemory memory,
             EventLoops loops,
             Map<ChannelOption<?>, Object> options,
             Consumer<Channel> initialize)
@@ -88,6 +94,9 @@ final class ListeningSocket {
         if (!url.unixSocket()) {
             bootstrap.option(ChannelOption.SO_BACKLOG, BACKLOG).childOption(ChannelOption.SO_KEEPALIVE, true);
             TcpKeepAlive.times(loops.epoll()).forEach(bootstrap::childOption);
+            if (loops.epoll() && use == ConnectionLimit.Use.CLIENTS) {
+                bootstrap.childOption(EpollChannelOption.TCP_NOTSENT_LOWAT, UNSENT_BYTES);
+            }
         }
         ChannelFuture bound = bootstrap.bind(address).awaitUninterruptibly();
         Throwable failure = bound.cause();

@@ -4,8 +4,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.http2.GrpcConnections;
 import dev.cairn.http2.GrpcSettings;
 import dev.cairn.http2.HttpRequestHandler;
-import dev.cairn.http2.RequestMemory;
-import dev.cairn.http2.ResponseBacklog;
+import dev.cairn.http2.PortMemory;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.HandlerRegistry;
@@ -49,15 +48,14 @@ final class NativeGrpcListener implements GrpcListener {
             EventLoops loops,
             ProtocolDetection beginning,
             GrpcSettings settings,
-            RequestMemory memory,
-            ResponseBacklog backlog,
+            PortMemory memory,
             HandlerRegistry methods,
             ServerStreamTracer.Factory tracers,
             Map<ChannelOption<?>, Object> options,
             @Nullable HttpRequestHandler httpHandler)
             throws IOException {
-        GrpcConnections calls = new GrpcConnections(
-                settings, backlog, ReflectionServer.context(methods), methods, tracers, httpHandler);
+        GrpcConnections calls =
+                new GrpcConnections(settings, memory, ReflectionServer.context(methods), methods, tracers, httpHandler);
         ChannelGroup others = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
         Channel listener = ListeningSocket.open(url, ConnectionLimit.Use.CLIENTS, memory, loops, options, channel -> {
             others.add(channel);

@@ -28,11 +28,13 @@ import org.jspecify.annotations.Nullable;
 final class ServedMethods extends HandlerRegistry {
     private final Supplier<ClientPort.Content> content;
     private final FairExecutor decoders;
+    private final long objectsMax;
     private volatile @Nullable Table table;
 
     private record Table(Set<String> services, Map<String, ServerMethodDefinition<?, ?>> methods) {}
 
-    ServedMethods(Supplier<ClientPort.Content> content, FairExecutor decoders) {
+    ServedMethods(Supplier<ClientPort.Content> content, FairExecutor decoders, long objectsMax) {
+        this.objectsMax = objectsMax;
         this.decoders = decoders;
         this.content = content;
     }
@@ -72,7 +74,7 @@ final class ServedMethods extends HandlerRegistry {
         MethodDescriptor<Q, R> plain = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
                 plain.toBuilder(
-                                RequestLimits.counting(plain.getRequestMarshaller(), decoders),
+                                RequestLimits.counting(plain.getRequestMarshaller(), decoders, objectsMax),
                                 plain.getResponseMarshaller())
                         .build(),
                 method.getServerCallHandler());

@@ -8,7 +8,8 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.http2.DenseRequests;
-import dev.cairn.http2.RequestMemory;
+import dev.cairn.http2.Reservation;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
@@ -64,7 +65,6 @@ class DenseRequestsTest {
     private static final long FOLLOWING = 2;
     private static final long OTHER = 3;
     private static final String DENSE_JSON = "{\"x\":[" + "{},".repeat(FIELDS) + "{}],\"ID\":" + DENSE + "}";
-    private static final String NO_ROOM = RequestMemory.NO_ROOM.getDescription();
 
     /** Each sends a dense request. On a stream, an ordinary one follows. */
     enum Client {
@@ -116,7 +116,11 @@ class DenseRequestsTest {
         var gateway = new Gateway(services, untraced, 1 << 20, loops.decoders(), false);
         var content = new ClientPort.Content(services, List.of(), untraced, gateway, gateway);
         var flags = List.of("--listen-client-urls=http://" + address, "--advertise-client-urls=http://" + address);
-        port = ClientPort.bind(((Outcome.Start) CommandLine.read(flags, Map.of())).config(), loops, () -> content);
+        port = ClientPort.bind(
+                ((Outcome.Start) CommandLine.read(flags, Map.of())).config(),
+                MemoryPlan.ofHeap(1 << 30),
+                loops,
+                () -> content);
         port.serve();
         pool.execute(decoderFree::join);
     }
@@ -163,12 +167,27 @@ class DenseRequestsTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRefuseARequestWhoseObjectsDoNotFit(Client client) {
-        port.memory().open(null, () -> {}).standing().resize(port.memory().bytesMax() - DECODED_BYTES);
+    void shouldLetARequestWaitUntilItsObjectsFit(Client client) {
+        decoderFree.complete(null);
+        Reservation blocker = takeRoomForDecoding();
+        long before = port.memory().bytesTaken();
+        Call call = start(client);
+        await().until(() -> port.memory().bytesTaken() > before + 2 * FIELDS);
+        post("/v3/lease/revoke", json(OTHER)).answer().join();
+        assertThat(received).containsExactly(OTHER);
 
-        assertThat(start(client).answer().join()).contains(NO_ROOM);
-        assertThat(pool.getQueue()).isEmpty();
-        assertThat(received).isEmpty();
+        blocker.release();
+
+        assertThat(call.answer().join()).isIn("OK", "{}", "{\"result\":{}}");
+        awaitRelease();
+    }
+
+    private Reservation takeRoomForDecoding() {
+        Reservation blocker =
+                port.memory().open(null, Runnable::run, check -> {}, () -> {}).toDecode();
+        assertThat(blocker.request(port.memory().requestBytesMax() / 2, () -> {}))
+                .isTrue();
+        return blocker;
     }
 
     @Test
@@ -179,12 +198,18 @@ class DenseRequestsTest {
                         .answer()
                         .join())
                 .isEqualTo("OK");
-        port.memory().open(null, () -> {}).standing().resize(port.memory().bytesMax() - DECODED_BYTES);
+        Reservation blocker = takeRoomForDecoding();
 
         request.setUnknownFields(padding(DenseRequests.INLINE_FIELDS_MAX * 3 / 4));
         Call call = grpc(LeaseGrpc.getLeaseRevokeMethod(), List.of(request.build()));
 
-        assertThat(call.answer().join()).contains(NO_ROOM);
+        var other = LeaseRevokeRequest.newBuilder().setID(OTHER).build();
+        grpc(LeaseGrpc.getLeaseRevokeMethod(), List.of(other)).answer().join();
+        assertThat(received).containsExactly(0L, OTHER);
+        assertThat(pool.getQueue()).isEmpty();
+        decoderFree.complete(null);
+        blocker.release();
+        assertThat(call.answer().join()).isEqualTo("OK");
     }
 
     @Test

@@ -80,7 +80,7 @@ class GatewayFuzzTest {
     }
 
     private static JsonFramer framer(byte[] body) {
-        JsonFramer framer = new JsonFramer();
+        JsonFramer framer = new JsonFramer(Long.MAX_VALUE);
         framer.add(body);
         return framer;
     }
@@ -102,7 +102,7 @@ class GatewayFuzzTest {
         fuzz(random -> {
             byte[] body = body(random);
             List<String> whole = drain(framer(body), true);
-            JsonFramer arriving = new JsonFramer();
+            JsonFramer arriving = new JsonFramer(Long.MAX_VALUE);
             List<String> pieces = new ArrayList<>();
             for (int at = 0; at < body.length; ) {
                 int end = Math.min(body.length, at + 1 + random.nextInt(9));

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonFramerTest {
-    private final JsonFramer framer = new JsonFramer();
+    private final JsonFramer framer = new JsonFramer(Long.MAX_VALUE);
 
     @Test
     void shouldSplitObjects() throws JsonFormatException {

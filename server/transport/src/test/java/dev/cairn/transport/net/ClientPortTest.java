@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.testing.Ports;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;
@@ -111,7 +112,7 @@ class ClientPortTest {
         };
         ClientPort.Content content =
                 new ClientPort.Content(List.of(service()), interceptors, untraced, router, metrics);
-        ClientPort port = ClientPort.bind(config, loops, () -> content, limit);
+        ClientPort port = ClientPort.bind(config, MemoryPlan.ofHeap(config.heapBytes()), loops, () -> content, limit);
         ports.add(port);
         return port;
     }

@@ -7,6 +7,7 @@ import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.crypto.PeerCertificate;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
 import dev.cairn.testing.tls.TlsClient;
@@ -120,7 +121,10 @@ class ClientPortTlsTest {
             }
         };
         ClientPort port = ClientPort.bind(
-                config, loops, () -> new ClientPort.Content(List.of(service()), List.of(), untraced, router, router));
+                config,
+                MemoryPlan.ofHeap(1 << 30),
+                loops,
+                () -> new ClientPort.Content(List.of(service()), List.of(), untraced, router, router));
         ports.add(port);
         return port;
     }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.testing.tls.Authority;
 import dev.cairn.testing.tls.TlsClient;
 import dev.cairn.transport.http.HttpResponse;
@@ -92,7 +93,10 @@ class HandshakesTest {
             }
         };
         ClientPort clients = ClientPort.bind(
-                config, loops, () -> new ClientPort.Content(List.of(), List.of(), untraced, router, router));
+                config,
+                MemoryPlan.ofHeap(1 << 30),
+                loops,
+                () -> new ClientPort.Content(List.of(), List.of(), untraced, router, router));
         stops.add(() -> clients.stop(Duration.ZERO));
         clients.serve();
         HttpListeners peers = HttpListeners.on(loops, false);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;
 import io.grpc.Metadata;
@@ -62,7 +63,11 @@ class SlowClientsTest {
             }
         };
         ClientPort port = ClientPort.bind(
-                config, loops, () -> new ClientPort.Content(List.of(), List.of(), untraced, pages, pages), limit);
+                config,
+                MemoryPlan.ofHeap(1 << 30),
+                loops,
+                () -> new ClientPort.Content(List.of(), List.of(), untraced, pages, pages),
+                limit);
         ports.add(port);
         port.serve();
         return port;

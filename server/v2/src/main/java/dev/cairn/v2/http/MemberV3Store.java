@@ -1,13 +1,13 @@
 package dev.cairn.v2.http;
 
-import dev.cairn.mvcc.ResponseShare;
-import dev.cairn.memory.MemoryAccount;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;

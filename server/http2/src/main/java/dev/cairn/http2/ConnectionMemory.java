@@ -1,0 +1,263 @@
+package dev.cairn.http2;
+
+import io.grpc.Attributes;
+import java.net.SocketAddress;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one connection holds of its {@link PortMemory}. While others lack room, it closes a connection that holds long
+ * requests and makes no progress. Confined to the connection's event loop, except where a method says otherwise.
+ */
+public final class ConnectionMemory {
+    /** Call attribute: the memory of the connection on which the call arrived. */
+    public static final Attributes.Key<ConnectionMemory> KEY = Attributes.Key.create("dev.cairn.connection-memory");
+
+    /** The interval of the checks for stalls. Counting them keeps a pause of this process from harming a client. */
+    static final long CHECK_MILLIS = 1000;
+
+    /** A client that has taken nothing of a response for more checks has stopped reading. */
+    static final int READER_CHECKS = 3;
+
+    /** The same for responses with permits. These only make others wait, so a pause of their client may be longer. */
+    private static final int PERMITTED_READER_CHECKS = 10;
+
+    /** A client that owes a part of a request, and makes no progress for more checks, has stalled. */
+    static final int SENDER_CHECKS = 4;
+
+    /** The same for a complete request, which may wait for a quorum. It is far above the timeout of a proposal. */
+    static final int HOLDER_CHECKS = 30;
+
+    /** Less traffic between two checks is no progress. One full TCP segment is more. */
+    static final int PROGRESS_BYTES = 512;
+
+    private final PortMemory port;
+    private final @Nullable SocketAddress client;
+    private final Executor eventLoop;
+    private final Executor timer;
+    private final Runnable disconnect;
+
+    private final FairShares.Share streams;
+    private final FairShares.Share requests;
+    private final FairShares.Share responses;
+    private final Admission.Lane receiving;
+    private final Admission.Lane decoding;
+    final Admission.Lane responding;
+
+    /** The reservations that have a ticket, granted or not. */
+    private final Set<Reservation> ticketed = new HashSet<>();
+
+    /** The holdings of what is still arriving. */
+    private long arrivingBytes;
+
+    /** The part of the waiting responses that belongs to calls with one response. It does not count against streams. */
+    private volatile long singleResponseBytes;
+
+    private long trafficBytes;
+    private int idleChecks;
+    private boolean checkScheduled;
+    private boolean closed;
+
+    ConnectionMemory(
+            PortMemory port, @Nullable SocketAddress client, Executor eventLoop, Executor timer, Runnable disconnect) {
+        this.port = port;
+        this.client = client;
+        this.eventLoop = eventLoop;
+        this.timer = timer;
+        this.disconnect = disconnect;
+        receiving = port.receiving.newLane();
+        decoding = port.decoding.newLane();
+        responding = port.responding.newLane();
+        // An empty share is never the one that is evicted, so no other thread uses this object yet.
+        Runnable evict = this::evict;
+        streams = port.connections.open(evict);
+        requests = port.requests.open(evict);
+        responses = port.responses.open(evict);
+    }
+
+    /** For a caller that no port has accepted. It never waits, and nothing is refused. */
+    public static ConnectionMemory unlimited() {
+        return PortMemory.unlimited().open(null, Runnable::run, check -> {}, () -> {});
+    }
+
+    public PortMemory port() {
+        return port;
+    }
+
+    /** For something that may last as long as the client likes, such as a stream. */
+    public Holding standing() {
+        return new Holding(this, streams, false);
+    }
+
+    /** For a buffer of what is still arriving, which the client should complete soon. */
+    public Holding arriving() {
+        return new Holding(this, requests, true);
+    }
+
+    /** For bytes of a request that wait for the server. */
+    public Holding buffered() {
+        return new Holding(this, requests, false);
+    }
+
+    /** For a request that the client has announced. */
+    public Reservation toReceive() {
+        return new Reservation(this, receiving, arriving());
+    }
+
+    /** For what a received request grows by when it is decompressed and decoded. */
+    public Reservation toDecode() {
+        return new Reservation(this, decoding, buffered());
+    }
+
+    /** Whether a request of this size would fit if it were the only one. */
+    public boolean fitsAlone(long bytes) {
+        return bytes <= PortMemory.USUAL_BODY_BYTES || bytes <= port.requests.account.capacity();
+    }
+
+    /** Returns all bytes. Afterwards, nothing is counted and nothing is admitted. Idempotent. */
+    public void close() {
+        closed = true;
+        closeShares();
+        List.copyOf(ticketed).forEach(Reservation::release);
+    }
+
+    /** Thread-safe. The tickets are released when the event loop closes the connection. */
+    void evict() {
+        report(OverloadListener.Loss.CONNECTION);
+        closeShares();
+        disconnect.run();
+    }
+
+    private void closeShares() {
+        streams.close();
+        requests.close();
+        responses.close();
+    }
+
+    void report(OverloadListener.Loss loss) {
+        long admitted = receiving.grantedBytes() + decoding.grantedBytes();
+        port.report(loss, client, streams.bytes() + requests.bytes() + responses.bytes() + admitted);
+    }
+
+    /** Runs the task on the event loop. Thread-safe. */
+    void execute(Runnable task) {
+        try {
+            eventLoop.execute(task);
+        } catch (RejectedExecutionException e) {
+            // The event loop has ended, and every connection with it.
+        }
+    }
+
+    // Requests
+
+    boolean isCrowdedWithRequests() {
+        return requests.isCrowded(FairShares.Level.ORDINARY, 0);
+    }
+
+    /** Returns false if the connection has ended, so that nobody would release a ticket. */
+    boolean track(Reservation reservation) {
+        return !closed && ticketed.add(reservation);
+    }
+
+    void forget(Reservation reservation) {
+        ticketed.remove(reservation);
+    }
+
+    /** The time for which the client had to wait is not held against it. */
+    void onGranted() {
+        idleChecks = 0;
+        scheduleCheck();
+    }
+
+    void onArriving(long moreBytes) {
+        arrivingBytes += moreBytes;
+        if (arrivingBytes > FairShares.LIGHT_BYTES) {
+            scheduleCheck();
+        }
+    }
+
+    /** The client has sent these bytes, or taken them. */
+    void onTraffic(int bytes) {
+        trafficBytes += bytes;
+    }
+
+    private void scheduleCheck() {
+        if (!checkScheduled) {
+            checkScheduled = true;
+            timer.execute(this::checkProgress);
+        }
+    }
+
+    private void checkProgress() {
+        checkScheduled = false;
+        boolean owes =
+                arrivingBytes > FairShares.LIGHT_BYTES || ticketed.stream().anyMatch(Reservation::awaitsClient);
+        if (closed || (!owes && receiving.grantedBytes() + decoding.grantedBytes() == 0)) {
+            idleChecks = 0;
+            return;
+        }
+        idleChecks = trafficBytes >= PROGRESS_BYTES ? 0 : idleChecks + 1;
+        trafficBytes = 0;
+        if (port.lacksRoomForRequests() && idleChecks > (owes ? SENDER_CHECKS : HOLDER_CHECKS)) {
+            evict();
+        } else {
+            scheduleCheck();
+        }
+    }
+
+    // Responses
+
+    /** What a response of this size counts. Huge ones have a bound where they are built, and must leave room. */
+    long countOfResponse(long bytes) {
+        return Math.min(bytes, port.responses.account.limit() / 4);
+    }
+
+    /** Whether the connection should send what it holds before its streams add more. Thread-safe. */
+    boolean holdsBackStreams() {
+        return responses.isCrowded(FairShares.Level.ORDINARY, singleResponseBytes);
+    }
+
+    /** Whether it should do so before it starts a call. Responses with a permit have waited for their room already. */
+    boolean holdsBackCalls() {
+        return responses.isCrowded(FairShares.Level.ALL, responding.grantedBytes());
+    }
+
+    /** Counts a response that begins to wait. Returns false if it must be dropped instead. */
+    boolean holdResponse(long bytes, boolean single) {
+        if (!responses.tryTake(bytes, Math.max(responding.grantedBytes(), single ? 0 : singleResponseBytes))) {
+            report(OverloadListener.Loss.RESPONSES);
+            return false;
+        }
+        countSingle(bytes, single);
+        return true;
+    }
+
+    boolean hasStoppedReading(int checksWithoutReading) {
+        return checksWithoutReading > (responding.grantedBytes() > 0 ? PERMITTED_READER_CHECKS : READER_CHECKS);
+    }
+
+    /** Counts more bytes for a client that has stopped reading. Returns false if it must be dropped instead. */
+    boolean keepUnread(long moreBytes, boolean single) {
+        if (port.lacksRoomForResponses(moreBytes) || holdsBackStreams()) {
+            report(OverloadListener.Loss.RESPONSES);
+            return false;
+        }
+        return holdResponse(moreBytes, single);
+    }
+
+    void releaseResponse(long bytes, boolean single) {
+        responses.release(bytes);
+        countSingle(-bytes, single);
+    }
+
+    private void countSingle(long bytes, boolean single) {
+        if (single && bytes != 0) {
+            long before = singleResponseBytes;
+            singleResponseBytes = before + bytes;
+        }
+    }
+}

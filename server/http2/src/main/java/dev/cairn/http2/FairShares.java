@@ -1,0 +1,158 @@
+package dev.cairn.http2;
+
+import dev.cairn.memory.MemoryAccount;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Divides one account among the connections of a port. Thread-safe, without locks.
+ *
+ * <p>The rule of fairness is that <b>a connection may add to what it holds while it holds less than the room that is
+ * left</b>. So one connection gets at most half of the room, and those that hold the most are stopped first. Each kind
+ * of work measures the room up to its own {@link Level}, so that bulk waits long before small calls do. What cannot
+ * wait is refused at {@link #REFUSAL_FACTOR} times the room.
+ *
+ * <p>A connection that holds at most {@link #LIGHT_BYTES} is exempt. If such connections push the account far beyond
+ * its limit, the connection that holds the most is closed. Refusing newcomers would let one client keep all others out.
+ */
+final class FairShares {
+    static final int LIGHT_BYTES = 64 << 10;
+
+    private static final int REFUSAL_FACTOR = 4;
+    private static final long CLOSED = -1;
+
+    /** The part of an account that a kind of work may fill. */
+    enum Level {
+        /** Long requests and responses, which wait in an {@link Admission}. */
+        BULK(2),
+        /** Short requests, the messages of response streams, and idle connections. */
+        ORDINARY(3),
+        /** The start of any call. */
+        ALL(4);
+
+        private final int quarters;
+
+        Level(int quarters) {
+            this.quarters = quarters;
+        }
+
+        long of(long bytes) {
+            return bytes / 4 * quarters;
+        }
+
+        /** The bytes that fit below this level now. The value is negative above it. */
+        long room(MemoryAccount account) {
+            return of(account.capacity()) - account.used();
+        }
+    }
+
+    final MemoryAccount account;
+    private final LongSupplier admittedBytes;
+    private final Set<Share> shares = ConcurrentHashMap.newKeySet();
+
+    /** @param admittedBytes the part of the account that drains by itself, and is no reason to refuse anything */
+    FairShares(MemoryAccount account, LongSupplier admittedBytes) {
+        this.account = account;
+        this.admittedBytes = admittedBytes;
+    }
+
+    /** @param evict closes the share and its connection; called on any thread */
+    Share open(Runnable evict) {
+        Share share = new Share(evict);
+        shares.add(share);
+        return share;
+    }
+
+    int size() {
+        return shares.size();
+    }
+
+    private long room() {
+        return account.room() + admittedBytes.getAsLong();
+    }
+
+    private void enforceLimit() {
+        long ceiling = account.limit() + account.reserve() / 2;
+        while (account.used() > ceiling && account.used() - admittedBytes.getAsLong() > ceiling) {
+            Share largest = null;
+            long sum = 0;
+            for (Share each : shares) {
+                sum += each.bytes();
+                largest = largest == null || each.bytes() > largest.bytes() ? each : largest;
+            }
+            if (largest == null || sum < account.limit() / 2) {
+                // The account has other users, and closing connections would not help.
+                return;
+            }
+            largest.evict.run();
+        }
+    }
+
+    /** What one connection holds. Only its event loop adds to it; any thread may read and close it. */
+    final class Share {
+        private final Runnable evict;
+        private final AtomicLong held = new AtomicLong();
+
+        private Share(Runnable evict) {
+            this.evict = evict;
+        }
+
+        long bytes() {
+            return Math.max(0, held.get());
+        }
+
+        /**
+         * Whether work of this level has to wait.
+         *
+         * @param exemptBytes the part of this share that does not count against it
+         */
+        boolean isCrowded(Level level, long exemptBytes) {
+            long own = bytes() - exemptBytes;
+            // The reserve is checked first, because the room depends on the counters of all accounts.
+            return own > LIGHT_BYTES
+                    && own >= level.of(account.reserve()) - account.used()
+                    && own >= level.room(account);
+        }
+
+        /** Counts the bytes, unless they have to be refused. See {@link #isCrowded} for the exempt bytes. */
+        boolean tryTake(long bytes, long exemptBytes) {
+            long own = bytes() - exemptBytes;
+            if (own + bytes > LIGHT_BYTES
+                    && own >= REFUSAL_FACTOR * (account.reserve() - account.used())
+                    && own >= REFUSAL_FACTOR * room()) {
+                return false;
+            }
+            add(bytes);
+            enforceLimit();
+            return held.get() != CLOSED;
+        }
+
+        /** Counts bytes that cannot be refused. If they do not fit, this connection or another one is closed. */
+        void take(long bytes) {
+            add(bytes);
+            enforceLimit();
+            if (bytes() > LIGHT_BYTES && account.used() > account.reserve() && room() < -account.reserve()) {
+                evict.run();
+            }
+        }
+
+        void release(long bytes) {
+            add(-bytes);
+        }
+
+        /** Returns all bytes. Afterwards, the share counts nothing and admits nothing. Idempotent. */
+        void close() {
+            shares.remove(this);
+            account.release(Math.max(0, held.getAndSet(CLOSED)));
+        }
+
+        private void add(long bytes) {
+            if (bytes != 0
+                    && held.getAndAccumulate(bytes, (was, more) -> was == CLOSED ? CLOSED : was + more) != CLOSED) {
+                account.take(bytes);
+            }
+        }
+    }
+}

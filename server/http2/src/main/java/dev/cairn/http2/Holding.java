@@ -1,0 +1,65 @@
+package dev.cairn.http2;
+
+/** The memory of one buffer or object of a connection, which cannot wait. Confined to the connection's event loop. */
+public final class Holding {
+    private final ConnectionMemory connection;
+    private final FairShares.Share share;
+    private boolean arriving;
+    private long bytes;
+
+    Holding(ConnectionMemory connection, FairShares.Share share, boolean arriving) {
+        this.connection = connection;
+        this.share = share;
+        this.arriving = arriving;
+    }
+
+    public long bytes() {
+        return bytes;
+    }
+
+    /** Counts this many bytes from now on. Returns false, and changes nothing, if the request must be refused. */
+    public boolean tryResize(long newBytes) {
+        if (newBytes <= bytes) {
+            resize(newBytes);
+        } else if (share.tryTake(newBytes - bytes, 0)) {
+            resized(newBytes);
+        } else {
+            connection.report(OverloadListener.Loss.REQUEST);
+            return false;
+        }
+        return true;
+    }
+
+    /** For bytes that cannot be refused. If there is no room, this connection or another one is closed. */
+    public void resize(long newBytes) {
+        if (newBytes > bytes) {
+            share.take(newBytes - bytes);
+        } else {
+            share.release(bytes - newBytes);
+        }
+        resized(newBytes);
+    }
+
+    public void release() {
+        resize(0);
+    }
+
+    boolean isArriving() {
+        return arriving;
+    }
+
+    /** The client owes nothing more. */
+    void arrived() {
+        if (arriving) {
+            arriving = false;
+            connection.onArriving(-bytes);
+        }
+    }
+
+    private void resized(long newBytes) {
+        if (arriving) {
+            connection.onArriving(newBytes - bytes);
+        }
+        bytes = newBytes;
+    }
+}

@@ -1,0 +1,206 @@
+package dev.cairn.http2;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import java.util.Map;
+import java.util.concurrent.Executor;
+
+/**
+ * What a connection sends, within the client's window for the connection and the room in the socket. Confined to the
+ * connection's event loop.
+ *
+ * <p>Of the responses that wait, a turn writes one of the {@link Rounds} and continues after the event loop has polled
+ * all its sockets. Otherwise a connection with a large window would send a long response at once, while connections
+ * whose windows are still small send one frame per poll: the more the busy clients request, the longer these would
+ * wait. Responses that can be sent at once do not wait for rounds.
+ */
+final class OutboundFrames {
+    private enum Round {
+        /** The last round has emptied the queue. */
+        FIRST,
+        /** The last round has left responses in the queue, and the next one may begin. */
+        NEXT,
+        /** The round is used up, and the event loop has not polled its sockets since. */
+        OVER
+    }
+
+    final FrameWriter writer;
+    final SendQueue queue = new SendQueue();
+
+    private final Channel channel;
+    private final Rounds rounds;
+    private final PingGuard pings;
+    private final BandwidthProbes probes;
+    private int sendWindow = Http2.INITIAL_WINDOW;
+    private int initialSendWindow = Http2.INITIAL_WINDOW;
+    private long sentBytes;
+    private Round round = Round.FIRST;
+    private boolean flushing;
+    private boolean closed;
+
+    /** @param probeTimer see {@link BandwidthProbes} */
+    OutboundFrames(ChannelHandlerContext ctx, Rounds rounds, PingGuard pings, Executor probeTimer) {
+        this.writer = new FrameWriter(ctx);
+        this.channel = ctx.channel();
+        this.rounds = rounds;
+        this.pings = pings;
+        this.probes = new BandwidthProbes(() -> writer.ping(BandwidthProbes.PAYLOAD, true), probeTimer);
+    }
+
+    boolean hasUnsent() {
+        return !closed && (!writer.isEmpty() || !queue.isEmpty());
+    }
+
+    void allowRound() {
+        if (round == Round.OVER) {
+            round = queue.isEmpty() ? Round.FIRST : Round.NEXT;
+        }
+    }
+
+    /** Sends the collected frames and a round of waiting responses. Returns whether another round could follow now. */
+    boolean sendRound() {
+        if (closed || flushing) {
+            return false;
+        }
+        int allowed = switch (round) {
+            case FIRST -> Rounds.BYTES;
+            case NEXT -> rounds.bytesAfterWait();
+            case OVER -> 0;
+        };
+        int left = allowed;
+        flushing = true;
+        try {
+            do {
+                while (left > 0 && canSendQueued()) {
+                    left -= queue.writeNext();
+                }
+                writer.flush();
+            } while (left > 0 && canSendQueued());
+        } finally {
+            flushing = false;
+        }
+        if (left < allowed) {
+            rounds.ended();
+            round = queue.isEmpty() ? Round.FIRST : Round.NEXT;
+        }
+        if (!canSendQueued()) {
+            return false;
+        }
+        round = Round.OVER;
+        return true;
+    }
+
+    private boolean canSendQueued() {
+        return !queue.isEmpty() && writableNow() > 0;
+    }
+
+    /** Ends writing. Returns the collected frames, which the caller must release. */
+    ByteBuf close() {
+        closed = true;
+        ByteBuf last = writer.close();
+        return last == null ? Unpooled.EMPTY_BUFFER : last;
+    }
+
+    int initialSendWindow() {
+        return initialSendWindow;
+    }
+
+    void setInitialSendWindow(int bytes) {
+        initialSendWindow = bytes;
+    }
+
+    void extendSendWindow(int increment) throws Http2ProtocolException {
+        if (increment == 0) {
+            throw Http2ProtocolException.ofConnection(Http2.PROTOCOL_ERROR, "WINDOW_UPDATE frame with increment 0");
+        }
+        if ((long) sendWindow + increment > Http2.WINDOW_MAX) {
+            throw Http2ProtocolException.ofConnection(
+                    Http2.FLOW_CONTROL_ERROR, "flow-control window exceeds 2^31-1 bytes");
+        }
+        sendWindow += increment;
+    }
+
+    /** Returns how many bytes of data one frame may carry now; 0 if data has to wait. */
+    int writableNow() {
+        return closed || !channel.isWritable() ? 0 : Math.max(0, Math.min(sendWindow, Http2.MIN_FRAME_BYTES_MAX));
+    }
+
+    /** The data of all streams since the start. */
+    long sentBytes() {
+        return sentBytes;
+    }
+
+    void acknowledgePing(long payload, boolean hasCalls) throws Http2ProtocolException {
+        if (pings.isTooMany(hasCalls, System.nanoTime())) {
+            throw Http2ProtocolException.ofConnection(Http2.ENHANCE_YOUR_CALM, "too_many_pings");
+        }
+        if (payload == BandwidthProbes.PAYLOAD) {
+            probes.onProbe();
+        } else {
+            writer.ping(payload, true);
+        }
+    }
+
+    /** Begins a DATA frame. The caller must write its bytes to the returned buffer. */
+    ByteBuf beginData(int id, int bytes) {
+        pings.reset();
+        probes.beforeData(bytes);
+        return writer.data(id, bytes);
+    }
+
+    /** Takes the bytes of a DATA frame off the connection's send window. */
+    void sent(int bytes) {
+        sendWindow -= bytes;
+        sentBytes += bytes;
+    }
+
+    void writeHeaders(int id, Metadata metadata) {
+        pings.reset();
+        writer.headers(id, false, to -> HeaderWriter.writeHeaders(to, metadata));
+    }
+
+    /** Writes the headers of a response to a request that is not a gRPC call. */
+    void writeHttpHeaders(int id, int status, Map<String, String> headers) {
+        pings.reset();
+        writer.headers(id, false, to -> HeaderWriter.writeHttpResponse(to, status, headers));
+    }
+
+    /** Ends such a response. */
+    void writeEnd(int id) {
+        writer.dataEnd(id);
+    }
+
+    /** Ends a call. Writes the headers too if they have not been sent. */
+    void writeTrailers(int id, boolean headersSent, Status status, Metadata metadata) {
+        pings.reset();
+        writer.headers(id, true, to -> {
+            if (!headersSent) {
+                HeaderWriter.writeHeaders(to, new Metadata());
+            }
+            HeaderWriter.writeTrailers(to, status, metadata);
+        });
+    }
+
+    void writeReset(int id, int error) {
+        writer.reset(id, error);
+    }
+
+    /** Answers a request that does not become a call. */
+    void refuse(int id, boolean endsStream, Status status, int httpStatus) {
+        writer.headers(id, true, to -> {
+            if (httpStatus == 0) {
+                HeaderWriter.writeHeaders(to, new Metadata());
+            } else {
+                HeaderWriter.writeHttpError(to, httpStatus);
+            }
+            HeaderWriter.writeTrailers(to, status, new Metadata());
+        });
+        if (!endsStream) {
+            writeReset(id, Http2.NO_ERROR);
+        }
+    }
+}

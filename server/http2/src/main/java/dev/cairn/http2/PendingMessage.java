@@ -1,0 +1,93 @@
+package dev.cairn.http2;
+
+import dev.cairn.memory.MemoryAccount;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+
+/**
+ * A message that the client or the socket does not accept yet. It is encoded when it is sent, so until then it
+ * takes only the memory of the object that the service made. Confined to the connection's event loop.
+ */
+final class PendingMessage {
+    /** The memory of this object and of those that the service has made for a small message. */
+    static final int OBJECT_BYTES = 256;
+
+    private final ByteBuffer prefix;
+    private final InputStream message;
+    private final Runnable onClose;
+    private int left;
+    long countedBytes;
+    long sharedBytes;
+
+    private PendingMessage(InputStream message, int length, long ownBytes, long sharedBytes, Runnable onClose) {
+        this.onClose = onClose;
+        this.prefix = ByteBuffer.allocate(MessageReader.PREFIX_BYTES)
+                .put((byte) Compression.flag(message))
+                .putInt(length)
+                .flip();
+        this.message = message;
+        this.left = length;
+        this.countedBytes = OBJECT_BYTES + ownBytes;
+        this.sharedBytes = sharedBytes;
+    }
+
+    /**
+     * A message of a stream may be an event that waits for thousands of watchers. So what it does not declare as held
+     * is taken to be shared, and counts only once its client has stopped reading.
+     */
+    static PendingMessage of(InputStream message, int length, boolean singleResponse, ConnectionMemory memory) {
+        MemoryAccount ofAll = memory.port().responses.account;
+        long held = message instanceof HeldBytes known
+                ? memory.countOfResponse(known.heldBytes())
+                : Math.min(length, ofAll.limit() / 2);
+        if (message instanceof SharedParts parts) {
+            long first = parts.retain();
+            long rest = Math.max(0, memory.countOfResponse(length) - held - first);
+            // Shared parts whose first holder is gone belong to no connection.
+            return new PendingMessage(message, length, held + first, rest, () -> ofAll.take(first - parts.release()));
+        }
+        return singleResponse || message instanceof HeldBytes
+                ? new PendingMessage(message, length, ConnectionStream.STREAM_BYTES + held, 0, () -> {})
+                : new PendingMessage(message, length, 0, held, () -> {});
+    }
+
+    /** Writes at most this many bytes of the message and returns how many. */
+    int writeSome(ByteBuf out, int most) throws IOException {
+        if (prefix.hasRemaining()) {
+            int some = Math.min(most, prefix.remaining());
+            out.writeBytes(prefix.slice(prefix.position(), some));
+            prefix.position(prefix.position() + some);
+            return some;
+        }
+        int written = readInto(out, Math.min(most, left));
+        if (written <= 0) {
+            throw new EOFException("response message is " + left + " bytes shorter than its length");
+        }
+        left -= written;
+        return written;
+    }
+
+    /** A message that can fill a buffer directly needs no copy through an array. */
+    private int readInto(ByteBuf out, int most) throws IOException {
+        if (!(message instanceof ReadableByteChannel channel)) {
+            return out.writeBytes(message, most);
+        }
+        out.ensureWritable(most);
+        int written = channel.read(out.nioBuffer(out.writerIndex(), most));
+        out.writerIndex(out.writerIndex() + Math.max(0, written));
+        return written;
+    }
+
+    boolean isComplete() {
+        return left == 0 && !prefix.hasRemaining();
+    }
+
+    void close() {
+        onClose.run();
+        StreamCall.discard(message);
+    }
+}

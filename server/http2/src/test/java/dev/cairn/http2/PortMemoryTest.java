@@ -1,0 +1,146 @@
+package dev.cairn.http2;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+class PortMemoryTest {
+    private static final int LIMIT = 10 << 20;
+    private static final int LONG = 1 << 20;
+
+    private final MemoryPlan plan =
+            MemoryPlan.ofHeap(64 << 20).withLimit(MemoryUse.REQUESTS, LIMIT).withLimit(MemoryUse.CONNECTIONS, LIMIT);
+    private final PortMemory memory = new PortMemory(plan, OverloadListener.NONE);
+    private final Queue<Runnable> checks = new ArrayDeque<>();
+    private final List<String> closed = new ArrayList<>();
+
+    private ConnectionMemory open(String name) {
+        return memory.open(null, Runnable::run, checks::add, () -> closed.add(name));
+    }
+
+    private static Reservation ask(ConnectionMemory connection, long bytes) {
+        Reservation reservation = connection.toReceive();
+        reservation.request(bytes, () -> {});
+        return reservation;
+    }
+
+    /** Takes all that the connection gets. */
+    private static Holding fill(Holding holding) {
+        boolean admitted = true;
+        while (admitted) {
+            admitted = holding.tryResize(holding.bytes() + (32 << 10));
+        }
+        return holding;
+    }
+
+    private void pass(int seconds, Runnable eachSecond) {
+        for (int second = 0; second < seconds; second++) {
+            eachSecond.run();
+            for (int due = checks.size(); due > 0; due--) {
+                checks.remove().run();
+            }
+        }
+    }
+
+    @Test
+    void shouldLeaveRoomBesideAConnectionThatTakesAllItCan() {
+        assertThat(fill(open("greedy").arriving()).bytes()).isBetween(LIMIT * 3L / 4, LIMIT * 4L / 5);
+        assertThat(ask(open("polite"), LONG).isWaiting()).isFalse();
+        assertThat(closed).isEmpty();
+    }
+
+    @Test
+    void shouldAdmitShortRequestsAndOtherConnectionsBesideABurst() {
+        ConnectionMemory bursting = open("bursting");
+        for (int i = 0; i < 100; i++) {
+            assertThat(ask(bursting, LONG).isWaiting()).isEqualTo(i > 2);
+        }
+        assertThat(ask(bursting, 10_000).isWaiting()).isFalse();
+        assertThat(ask(open("other"), LONG).isWaiting()).isFalse();
+    }
+
+    @Test
+    void shouldMakeProgressWhileOtherAccountsHoldThePool() {
+        ConnectionMemory connection = open("one");
+        plan.account(MemoryUse.LOG).take(plan.heapBytes());
+        Reservation first = ask(connection, LIMIT);
+        Reservation second = ask(connection, LIMIT);
+        assertThat(first.isWaiting()).isFalse();
+        assertThat(second.isWaiting()).isTrue();
+        first.release();
+        assertThat(second.isWaiting()).isFalse();
+        assertThat(closed).isEmpty();
+    }
+
+    @Test
+    void shouldCloseOnlyAStalledSenderAndOnlyIfAnotherWaits() {
+        ConnectionMemory slow = open("slow");
+        ConnectionMemory stalled = open("stalled");
+        ask(slow, 2 * LONG);
+        ask(stalled, 2 * LONG);
+        Runnable trickle = () -> slow.onTraffic(1400);
+        pass(100, trickle);
+        assertThat(closed).isEmpty();
+
+        Reservation waiting = ask(open("waiting"), 2 * LONG);
+        pass(100, trickle);
+        assertThat(closed).containsExactly("stalled");
+        stalled.close();
+        assertThat(waiting.isWaiting()).isFalse();
+
+        ask(open("next"), 2 * LONG);
+        pass(ConnectionMemory.SENDER_CHECKS, trickle);
+        assertThat(closed).containsExactly("stalled");
+    }
+
+    @Test
+    void shouldNotMakeANewcomerWaitForAllStalledSenders() {
+        List<Reservation> stalled = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            stalled.add(ask(open("stalled"), LONG));
+        }
+        Reservation newcomer = ask(open("polite"), LONG);
+        stalled.subList(0, 2).forEach(Reservation::release);
+        assertThat(newcomer.isWaiting()).isFalse();
+    }
+
+    @Test
+    void shouldNeverRefuseAConnectionThatHoldsLittle() {
+        for (int i = 0; i < 500; i++) {
+            fill(open("greedy").standing());
+            assertThat(memory.bytesTaken())
+                    .isLessThanOrEqualTo(
+                            LIMIT + plan.account(MemoryUse.CONNECTIONS).reserve() / 2);
+        }
+        assertThat(open("polite").standing().tryResize(8 << 10)).isTrue();
+        assertThat(closed).containsOnly("greedy");
+    }
+
+    @Test
+    void shouldLeaveRoomForStreamsBesideIdleConnections() {
+        ConnectionMemory first = open("first");
+        while (closed.isEmpty()) {
+            open("idle");
+        }
+        assertThat(first.standing().tryResize(LONG)).isTrue();
+        assertThat(closed).containsExactly("idle");
+    }
+
+    @Test
+    void shouldCountNothingForAClosedConnection() {
+        ConnectionMemory connection = open("one");
+        Holding holding = fill(connection.arriving());
+        ask(connection, LIMIT);
+        ask(connection, LIMIT);
+        connection.close();
+        holding.release();
+        assertThat(holding.tryResize(1)).isFalse();
+        assertThat(memory.bytesTaken()).isZero();
+    }
+}
