@@ -180,7 +180,13 @@ final class Backlog {
      * @param drain the task that the executor runs when there is something to send
      * @param overdraft {@link CatchUp#overdraw}
      */
-    Backlog(WatchOutput output, Runnable drain, WatchOptions options, WatchCounters counters, MemoryAccount memory, LongConsumer overdraft) {
+    Backlog(
+            WatchOutput output,
+            Runnable drain,
+            WatchOptions options,
+            WatchCounters counters,
+            MemoryAccount memory,
+            LongConsumer overdraft) {
         this.memory = memory;
         this.overdraft = overdraft;
         this.output = output;
@@ -806,7 +812,7 @@ final class Backlog {
     @GuardedBy("lock")
     private boolean isHubFull() {
         long used = memory.used();
-        return used > options.hubBudgetBytes() || (used > memory.reserve() && memory.room() < 0);
+        return used > options.hubBudgetBytes() || (used > memory.reserve() && memory.isOverdrawn());
     }
 
     @GuardedBy("lock")

@@ -49,7 +49,12 @@ public final class WatchHub implements EventListener {
      * @param wakeUp wakes the thread that calls {@link #doWork}; any thread may run it
      */
     public WatchHub(
-            RevisionLog log, WatchOptions options, MemoryPlan memory, HeaderSource headers, LongUnaryOperator chance, Runnable wakeUp) {
+            RevisionLog log,
+            WatchOptions options,
+            MemoryPlan memory,
+            HeaderSource headers,
+            LongUnaryOperator chance,
+            Runnable wakeUp) {
         this.log = log;
         this.options = options;
         this.eventMemory = memory.account(MemoryUse.EVENTS);

@@ -29,7 +29,7 @@ public final class WatchStream {
     private static final long AUTOMATIC_WATCH_ID = 0;
 
     /** The heap of a watcher of one key with its entries in the indexes, without the bytes of the key. */
-    public static final int WATCHER_BYTES = 256;
+    public static final int WATCHER_BYTES = 272;
 
     /** What a watcher of an interval takes in addition, without the bytes of its end. */
     private static final int INTERVAL_BYTES = 64;
@@ -100,8 +100,13 @@ public final class WatchStream {
         this.limits = hub.options().limits();
         this.number = number;
         this.output = output;
-        this.backlog =
-                new Backlog(output, this::drainAsScheduled, hub.options(), hub.counters(), hub.eventMemory(), hub.catchUp()::overdraw);
+        this.backlog = new Backlog(
+                output,
+                this::drainAsScheduled,
+                hub.options(),
+                hub.counters(),
+                hub.eventMemory(),
+                hub.catchUp()::overdraw);
     }
 
     /**
@@ -162,7 +167,9 @@ public final class WatchStream {
 
     private static long bytesOf(KeyRange range) {
         long ofKey = (long) WATCHER_BYTES + range.start().size();
-        return range.isSingle() ? ofKey : ofKey + INTERVAL_BYTES + range.rangeEnd().size();
+        return range.isSingle()
+                ? ofKey
+                : ofKey + INTERVAL_BYTES + range.rangeEnd().size();
     }
 
     private static KeyRange rangeOf(WatchCreateRequest request) {

@@ -113,8 +113,13 @@ class CatchUpTest {
     }
 
     private void catchUp(RevisionLog history) {
-        WatchHub hub =
-                new WatchHub(history, WatchOptions.of(1, 1 << 20), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+        WatchHub hub = new WatchHub(
+                history,
+                WatchOptions.of(1, 1 << 20),
+                MemoryPlan.ofHeap(1 << 30),
+                new FixedHeaders(),
+                bound -> 0,
+                () -> {});
         WatchStream stream = hub.open(output);
         for (String prefix : List.of("a", "b")) {
             stream.onRequest(WatchRequest.newBuilder()

@@ -26,7 +26,12 @@ class CompactedWhileSentTest {
 
     private final MemoryRevisionLog log = new MemoryRevisionLog();
     private final WatchHub hub = new WatchHub(
-            log, WatchOptions.of(Long.MAX_VALUE / 2, 1536 << 10), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+            log,
+            WatchOptions.of(Long.MAX_VALUE / 2, 1536 << 10),
+            MemoryPlan.ofHeap(1 << 30),
+            new FixedHeaders(),
+            bound -> 0,
+            () -> {});
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<EncodedResponse> sent = new ArrayDeque<>();
     private final WatchStream stream = hub.open(new Output());

@@ -46,7 +46,8 @@ class LargeDeletionTest {
                     Records.with(usual, "streamBudgetBytes", 10_000L),
                     "limits",
                     Records.with(usual.limits(), "revisionBytesMax", 10_000L)),
-            MemoryPlan.ofHeap(1 << 30), new FixedHeaders(),
+            MemoryPlan.ofHeap(1 << 30),
+            new FixedHeaders(),
             bound -> 0,
             () -> {});
     private final Queue<Runnable> tasks = new ArrayDeque<>();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryAccount;
-import dev.cairn.memory.MemoryUse;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.Event;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
@@ -38,7 +38,8 @@ class SlowConsumerTest {
     private final MemoryRevisionLog log = new MemoryRevisionLog();
     private final WatchOptions options = new WatchOptions(
             1, 1 << 20, 64 << 10, 1000, STREAM_BUDGET, HUB_BUDGET, 1000, 1 << 20, 1024, 1 << 20, WatchLimits.DEFAULT);
-    private final WatchHub hub = new WatchHub(log, options, MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+    private final WatchHub hub =
+            new WatchHub(log, options, MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
 
     @Test
     void shouldKeepNoMoreThanTheBudgetAndLoseNothing() {
@@ -261,8 +262,8 @@ class SlowConsumerTest {
 
     @Test
     void shouldReadALargeRevisionOnceForAllWatchers() {
-        WatchHub roomy =
-                new WatchHub(log, WatchOptions.of(1, 1 << 20), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+        WatchHub roomy = new WatchHub(
+                log, WatchOptions.of(1, 1 << 20), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
         ManualOutput output = new ManualOutput();
         WatchStream stream = roomy.open(output);
         for (int i = 0; i < 200; i++) {
@@ -281,8 +282,8 @@ class SlowConsumerTest {
     @ParameterizedTest
     @ValueSource(ints = {30, 40, 60})
     void shouldNotStarveALightWatcherBehindAHeavyOne(int writesPerStep) {
-        WatchHub roomy =
-                new WatchHub(log, WatchOptions.of(1, 1 << 20), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
+        WatchHub roomy = new WatchHub(
+                log, WatchOptions.of(1, 1 << 20), MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), bound -> 0, () -> {});
         ManualOutput output = new ManualOutput();
         WatchStream stream = roomy.open(output);
         for (String key : List.of("lease", "pod")) {

@@ -154,7 +154,8 @@ class WatchModelTest {
                     1 + random.nextInt(20),
                     1 + random.nextInt(10_000),
                     WatchLimits.DEFAULT);
-            hub = new WatchHub(log, options, MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), random::nextLong, () -> {});
+            hub = new WatchHub(
+                    log, options, MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), random::nextLong, () -> {});
             log.betweenEvents(this::drainSomewhere);
             for (int i = 0; i < 1 + random.nextInt(4); i++) {
                 clients.add(new Client(hub));

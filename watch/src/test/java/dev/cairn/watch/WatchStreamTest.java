@@ -28,7 +28,8 @@ class WatchStreamTest {
     private WatchHub hub = new WatchHub(
             log,
             WatchOptions.of(TimeUnit.MINUTES.toNanos(10), 1536 << 10),
-            MemoryPlan.ofHeap(1 << 30), new FixedHeaders(),
+            MemoryPlan.ofHeap(1 << 30),
+            new FixedHeaders(),
             bound -> 0,
             () -> {});
     private ManualOutput output = new ManualOutput();

@@ -52,7 +52,13 @@ class WatchStressTest {
         MemoryRevisionLog log = new MemoryRevisionLog();
         WatchOptions options = new WatchOptions(
                 1_000_000, 4096, 2048, 50, 8 << 10, 32 << 10, 40, 4096, 100, 16 << 10, WatchLimits.DEFAULT);
-        WatchHub hub = new WatchHub(log, options, MemoryPlan.ofHeap(1 << 30), new FixedHeaders(), new SplittableRandom(SEED)::nextLong, () -> {});
+        WatchHub hub = new WatchHub(
+                log,
+                options,
+                MemoryPlan.ofHeap(1 << 30),
+                new FixedHeaders(),
+                new SplittableRandom(SEED)::nextLong,
+                () -> {});
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         List<ExecutorService> loops = List.of(executor("loop-0"), executor("loop-1"));
         ExecutorService catchUp = executor("catch-up");

@@ -31,7 +31,8 @@ public final class ErrorTranslation {
 
     /** A refused watch gives its reason as text, which may begin with the code. */
     public static Status ofWatch(WatchResponse refused) {
-        Status code = refused.getCancelReason().equals(WatchService.NO_ROOM) ? Status.RESOURCE_EXHAUSTED : Status.UNKNOWN;
+        Status code =
+                refused.getCancelReason().equals(WatchService.NO_ROOM) ? Status.RESOURCE_EXHAUSTED : Status.UNKNOWN;
         return code.withDescription(EtcdError.descriptionIn(refused.getCancelReason()));
     }
 }

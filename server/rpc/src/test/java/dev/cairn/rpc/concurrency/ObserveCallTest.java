@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.proto.v3electionpb.LeaderResponse;
+import dev.cairn.rpc.WatchService;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,6 +52,18 @@ class ObserveCallTest {
         assertThat(first.cancelled).isTrue();
         member.next("Range").answer(range(14, kv("e/2", 7, 7, "two")));
         assertThat(sent).containsExactly("9 one", "11 uno", "11 eins", "14 two");
+    }
+
+    @Test
+    void shouldReportThatThereIsNoRoomForItsWatcher() {
+        call.start();
+        member.next("Range").answer(range(9));
+        member.watch()
+                .respond(WatchResponse.newBuilder()
+                        .setCanceled(true)
+                        .setCancelReason(WatchService.NO_ROOM)
+                        .build());
+        assertThat(sent).containsExactly("RESOURCE_EXHAUSTED");
     }
 
     @Test
