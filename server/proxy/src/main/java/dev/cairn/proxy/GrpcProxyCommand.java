@@ -13,6 +13,7 @@ import dev.cairn.dns.Names;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoText;
+import dev.cairn.memory.MemoryPlan;
 import dev.cairn.proxy.flags.Flag;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.proxy.flags.StartCommand;
@@ -230,6 +231,7 @@ public final class GrpcProxyCommand implements Subcommand {
     private int serve(FlagValues values, Logger log)
             throws ConfigException, UnknownNameException, IOException, InterruptedException {
         ServerConfig config = new PortSettings(values, names).config();
+        MemoryPlan memory = MemoryPlan.ofProxy(config.heapBytes());
         EventLoops loops = EventLoops.open();
         CompletableFuture<ClientPort.Content> content = new CompletableFuture<>();
         ClientPort port;
@@ -247,7 +249,7 @@ public final class GrpcProxyCommand implements Subcommand {
                 .setMessage("listening for gRPC proxy client requests")
                 .addKeyValue("address", values.text("listen-addr"))
                 .log();
-        GrpcProxy proxy = new GrpcProxy(settings(values, log), loops);
+        GrpcProxy proxy = new GrpcProxy(settings(values, log), loops, memory);
         content.complete(proxy.content(pages -> addProfiles(pages, values, log)));
         port.serve();
         log.atInfo()

@@ -8,11 +8,13 @@ import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingClientCall;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import java.net.SocketAddress;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -23,11 +25,15 @@ import org.jspecify.annotations.Nullable;
  * @param token empty if the client sent none
  * @param requiresLeader whether only a member that has a leader may serve the call
  * @param eventLoop of the client's connection; null for the proxy itself
+ * @param connection the client's address; null for the proxy itself
  */
 record Caller(
-        String token, boolean requiresLeader, @Nullable Executor eventLoop) {
+        String token,
+        boolean requiresLeader,
+        @Nullable Executor eventLoop,
+        @Nullable SocketAddress connection) {
     /** The proxy itself. */
-    static final Caller NOBODY = new Caller("", false, null);
+    static final Caller NOBODY = new Caller("", false, null, null);
 
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> REQUIRE_LEADER =
@@ -52,7 +58,7 @@ record Caller(
 
     /** The caller for calls that several clients share: it is not bound to the connection of one client. */
     Caller shared() {
-        return new Caller(token, false, null);
+        return new Caller(token, false, null, null);
     }
 
     /** Runs a task on the event loop of the client's connection. */
@@ -76,7 +82,8 @@ record Caller(
             Caller caller = new Caller(
                     token == null ? "" : token,
                     "true".equals(headers.get(REQUIRE_LEADER)),
-                    call.getAttributes().get(CallAttributes.EVENT_LOOP));
+                    call.getAttributes().get(CallAttributes.EVENT_LOOP),
+                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
             return Contexts.interceptCall(Context.current().withValue(CURRENT, caller), call, headers, next);
         }
     }

@@ -2,6 +2,7 @@ package dev.cairn.proxy.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -27,12 +28,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Bounded: the queue holds at most {@link #RESPONSES_MAX} responses or {@link #BYTES_MAX} bytes (a single response
  * may exceed this), plus the notices that a watcher was created or cancelled. While the queues of all clients exceed
- * their {@link WatchMemory}, each takes events only when it is empty. Events that do not fit are rejected; their
- * watchers rejoin a broadcast after the queue has been drained.
+ * their account, each takes events only when it is empty and its client is ready. Events that do not fit are rejected;
+ * their watchers rejoin a broadcast after the queue has been drained.
  */
 final class ClientWatches implements StreamObserver<WatchRequest> {
     static final int RESPONSES_MAX = 1024;
     static final long BYTES_MAX = 8L << 20;
+
+    /** The heap of a watcher with its request and its entries in the hub, without its keys. */
+    private static final int WATCHER_BYTES = 512;
+
+    private static final String NO_ROOM =
+            "rpc error: code = ResourceExhausted desc = too many watchers for the memory of this proxy";
 
     private static final long NO_WATCHER = -1;
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
@@ -41,11 +48,13 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     private final Kv kv;
     private final ServerCallStreamObserver<WatchResponse> call;
     private final Caller caller;
+    private final WatcherAdmission.Share share;
 
     /** Confined to the event loop. */
     private final Map<Long, Watcher> watchers = new HashMap<>();
 
     private long nextId;
+    private long watcherBytes;
     private boolean requested;
     private boolean closed;
 
@@ -71,6 +80,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         this.kv = kv;
         this.call = call;
         this.caller = caller;
+        this.share = hub.admission().newShare(caller.connection());
     }
 
     /** Called once, on the event loop, before any message arrives. */
@@ -165,6 +175,8 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
             refuse("");
         } else if (request.getWatchId() != 0 && watchers.containsKey(request.getWatchId())) {
             refuse("mvcc: duplicate watch ID provided on the WatchStream");
+        } else if (!share.tryTake(bytesOf(request))) {
+            refuse(NO_ROOM);
         } else {
             add(request, read.getHeader());
         }
@@ -188,7 +200,21 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         long from = request.getStartRevision() == 0 ? at.getRevision() + 1 : request.getStartRevision();
         Watcher watcher = new Watcher(this, request, caller, id, from, at);
         watchers.put(id, watcher);
+        watcherBytes += bytesOf(request);
         hub.join(watcher);
+    }
+
+    private static long bytesOf(WatchCreateRequest request) {
+        return (long) WATCHER_BYTES
+                + request.getKey().size()
+                + request.getRangeEnd().size();
+    }
+
+    private void remove(Watcher watcher) {
+        if (watchers.remove(watcher.id(), watcher)) {
+            watcherBytes -= bytesOf(watcher.request());
+            share.shrinkTo(watcherBytes);
+        }
     }
 
     private void refuse(String reason) {
@@ -202,8 +228,9 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     }
 
     private void cancel(long id) {
-        Watcher watcher = watchers.remove(id);
+        Watcher watcher = watchers.get(id);
         if (watcher != null) {
+            remove(watcher);
             ResponseHeader last = hub.leave(watcher);
             forget(watcher);
             force(WatchResponse.newBuilder()
@@ -225,7 +252,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
 
     /** Called when a member has ended the watch. */
     void gone(Watcher watcher) {
-        caller.execute(() -> watchers.remove(watcher.id(), watcher));
+        caller.execute(() -> remove(watcher));
     }
 
     /** Returns false if the queue is full. */
@@ -243,7 +270,8 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         try {
             boolean full = waiting.size() >= RESPONSES_MAX
                     || waitingBytes >= BYTES_MAX
-                    || !waiting.isEmpty() && hub.memory().queued.get() >= hub.memory().bytesMax;
+                    || ((!waiting.isEmpty() || !call.isReady())
+                            && hub.eventMemory().room() <= 0);
             if (full && !forced) {
                 return false;
             }
@@ -251,11 +279,10 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
                 return true;
             }
             waiting.add(response);
-            count(response.getSerializedSize());
-            if (!sending) {
-                sending = true;
-                caller.execute(this::send);
-            }
+            long bytes = bytesOf(response);
+            waitingBytes += bytes;
+            hub.eventMemory().take(bytes);
+            sendSoon();
             return true;
         } finally {
             lock.unlock();
@@ -263,9 +290,13 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     }
 
     @GuardedBy("lock")
-    private void count(long bytes) {
-        waitingBytes += bytes;
-        hub.memory().queued.addAndGet(bytes);
+    private void uncount(long bytes) {
+        waitingBytes -= bytes;
+        hub.eventMemory().release(bytes);
+    }
+
+    private static long bytesOf(WatchResponse response) {
+        return response.getSerializedSize() + (1L + response.getEventsCount()) * Fragments.EVENT_OVERHEAD_BYTES;
     }
 
     /** Called when the watcher was too slow for its broadcast; it joins one again when there is room. */
@@ -273,8 +304,18 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         lock.lock();
         try {
             lagging.add(watcher);
+            // The queue may have been drained since it rejected the events.
+            sendSoon();
         } finally {
             lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    private void sendSoon() {
+        if (!sending) {
+            sending = true;
+            caller.execute(this::send);
         }
     }
 
@@ -288,7 +329,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
                     sending = false;
                     break;
                 }
-                count(-next.getSerializedSize());
+                uncount(bytesOf(next));
             } finally {
                 lock.unlock();
             }
@@ -302,7 +343,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         List<Watcher> joining;
         lock.lock();
         try {
-            if (!waiting.isEmpty() || lagging.isEmpty() || ended) {
+            if (!waiting.isEmpty() || lagging.isEmpty() || ended || !call.isReady()) {
                 return;
             }
             joining = List.copyOf(lagging);
@@ -340,11 +381,12 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
             ended = true;
             waiting.clear();
             lagging.clear();
-            count(-waitingBytes);
+            uncount(waitingBytes);
         } finally {
             lock.unlock();
         }
         watchers.values().forEach(hub::leave);
         watchers.clear();
+        share.shrinkTo(0);
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.proto.mvccpb.Event;
 import java.util.ArrayList;
@@ -32,14 +33,17 @@ final class Fragments {
     }
 
     /** The objects of one decoded event. */
-    private static final int EVENT_OVERHEAD_BYTES = 200;
+    static final int EVENT_OVERHEAD_BYTES = 200;
 
-    private final WatchMemory memory;
+    private final MemoryAccount memory;
+    private final long bytesMax;
     private List<Event> held = new ArrayList<>();
     private long bytes;
     private boolean withPrevious = true;
 
-    Fragments(WatchMemory memory) {
+    /** @param memory the account for responses, because clients that do not read may keep that for events full */
+    Fragments(MemoryAccount memory) {
+        this.bytesMax = memory.limit() / 2;
         this.memory = memory;
     }
 
@@ -61,16 +65,16 @@ final class Fragments {
             clear();
         }
         hold(events.subList(end, events.size()));
-        if (bytes > memory.bytesMax && withPrevious) {
+        if (bytes > bytesMax && withPrevious) {
             List<Event> again = held;
             clear();
             withPrevious = false;
             hold(again);
         }
-        if (bytes == 0 || memory.incomplete.get() <= memory.bytesMax) {
+        if (bytes == 0 || (bytes <= bytesMax && memory.used() <= memory.limit())) {
             return complete;
         }
-        Overflow overflow = bytes > memory.bytesMax ? Overflow.TOO_LARGE : Overflow.NO_ROOM_NOW;
+        Overflow overflow = bytes > bytesMax ? Overflow.TOO_LARGE : Overflow.NO_ROOM_NOW;
         clear();
         return overflow;
     }
@@ -83,12 +87,12 @@ final class Fragments {
             added += kept.getSerializedSize() + EVENT_OVERHEAD_BYTES;
         }
         bytes += added;
-        memory.incomplete.addAndGet(added);
+        memory.take(added);
     }
 
     /** Drops the incomplete revision. */
     void clear() {
-        memory.incomplete.addAndGet(-bytes);
+        memory.release(bytes);
         held = new ArrayList<>();
         bytes = 0;
         withPrevious = true;

@@ -2,6 +2,8 @@ package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ConfigException;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
 import dev.cairn.proto.Namespace;
@@ -47,6 +49,11 @@ public final class GrpcProxy implements AutoCloseable {
     private final Settings settings;
     private final EventLoop loop;
     private final Upstream members;
+
+    /** Renewals have their own connections, on which they never queue behind large requests and responses. */
+    private final Upstream renewing;
+
+    private final ResponseMeter meter;
     private final @Nullable Upstream self;
     private final LeaderMonitor leader;
     private final List<ServerServiceDefinition> services;
@@ -79,11 +86,15 @@ public final class GrpcProxy implements AutoCloseable {
             Duration autoSync) {}
 
     /** @throws ConfigException if an endpoint is invalid */
-    public GrpcProxy(Settings settings, EventLoops loops) throws ConfigException {
+    public GrpcProxy(Settings settings, EventLoops loops, MemoryPlan memory) throws ConfigException {
         this.settings = settings;
         this.loop = loops.group().next();
-        this.members = new Upstream(settings.members(), loops);
-        this.self = settings.self() == null ? null : new Upstream(settings.self(), loops);
+        this.meter = new ResponseMeter(new ResponseTurns(
+                memory.account(MemoryUse.RESPONSES),
+                check -> loop.schedule(check, ResponseTurns.CHECK_MILLIS, TimeUnit.MILLISECONDS)));
+        this.renewing = new Upstream(settings.members(), loops, meter);
+        this.members = new Upstream(settings.members(), loops, meter);
+        this.self = settings.self() == null ? null : new Upstream(settings.self(), loops, meter);
         Channel channel = members.channel();
         this.leader = new LeaderMonitor(channel, loop);
         Namespace namespace =
@@ -96,7 +107,7 @@ public final class GrpcProxy implements AutoCloseable {
         if (namespace != null) {
             kv = new NamespacedKv(kv, namespace);
         }
-        Renewals renewals = new Renewals(channel);
+        Renewals renewals = new Renewals(renewing.channel());
         RegisteredProxies proxies = null;
         if (!settings.prefix().isEmpty()) {
             ProxyNames.ProxyAddress place = new ProxyNames.ProxyAddress(settings.advertised(), ProxyNames.host());
@@ -106,8 +117,7 @@ public final class GrpcProxy implements AutoCloseable {
         }
         MemberList list = new MemberList(channel, settings.advertised(), proxies);
         services = new ArrayList<>();
-        WatchMemory memory = WatchMemory.ofProcess();
-        services.add(new KvProxy(kv, metrics.proxy).bindService());
+        services.add(new KvProxy(kv, metrics.proxy, memory.account(MemoryUse.CACHE)).bindService());
         services.add(new WatchProxy(new WatchHub(channel, loop, namespace, metrics.proxy, memory), kv, leader)
                 .bindService());
         services.add(new LeaseProxy(channel, renewals, leader, namespace).bindService());
@@ -203,6 +213,7 @@ public final class GrpcProxy implements AutoCloseable {
                                 .filter(member -> !member.getName().isEmpty() && !member.getIsLearner())
                                 .map(Member::getClientURLsList)
                                 .flatMap(List::stream));
+                        renewing.update(members.endpoints().stream());
                     }
 
                     @Override
@@ -236,7 +247,7 @@ public final class GrpcProxy implements AutoCloseable {
             interceptors.add(new CallLog());
         }
         interceptors.add(new Caller.ServerSide());
-        interceptors.add(new ResponseMemory.ServerSide(ResponseMemory.Budget.ofProcess()));
+        interceptors.add(meter);
         return new ClientPort.Content(services, interceptors, calls, clientHandlers, metricsHandlers);
     }
 
@@ -244,6 +255,7 @@ public final class GrpcProxy implements AutoCloseable {
     public void close() {
         leader.close();
         members.close();
+        renewing.close();
         if (self != null) {
             self.close();
         }

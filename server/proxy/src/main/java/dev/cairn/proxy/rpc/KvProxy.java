@@ -1,6 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
@@ -17,6 +18,7 @@ import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.telemetry.metrics.ProxyMetrics;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.util.stream.Stream;
 
 /**
  * The key-value service: serializable ranges are answered from the cache if possible. All other calls are forwarded to
@@ -25,9 +27,10 @@ import io.grpc.stub.StreamObserver;
 final class KvProxy extends KVGrpc.KVImplBase {
     private final Kv members;
     private final ProxyMetrics metrics;
-    private final RangeCache cache = new RangeCache();
+    private final RangeCache cache;
 
-    KvProxy(Kv members, ProxyMetrics metrics) {
+    KvProxy(Kv members, ProxyMetrics metrics, MemoryAccount cacheMemory) {
+        this.cache = new RangeCache(cacheMemory);
         this.members = members;
         this.metrics = metrics;
         metrics.cacheKeysTotal.setSupplier(cache::size);
@@ -43,7 +46,7 @@ final class KvProxy extends KVGrpc.KVImplBase {
                 return;
             }
             RangeResponse known = cache.get(request, token);
-            if (known != null) {
+            if (known != null && ResponseMeter.admitCached(known.getSerializedSize())) {
                 metrics.cacheHitsTotal.increment();
                 reply.onNext(known);
                 reply.onCompleted();
@@ -51,6 +54,10 @@ final class KvProxy extends KVGrpc.KVImplBase {
             }
             metrics.cacheMissesTotal.increment();
         }
+        ResponseMeter.read(attempt -> readAndCache(request, token, attempt), reply);
+    }
+
+    private void readAndCache(RangeRequest request, String token, StreamObserver<RangeResponse> reply) {
         RangeCache.Pending pending = cache.await(request, token);
         members.range(request, new UnaryResponse<>(reply) {
             @Override
@@ -88,7 +95,17 @@ final class KvProxy extends KVGrpc.KVImplBase {
 
     @Override
     public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
-        members.txn(request, changing(() -> cache.invalidate(request), reply));
+        StreamObserver<TxnResponse> invalidating = changing(() -> cache.invalidate(request), reply);
+        if (onlyReads(request)) {
+            ResponseMeter.read(attempt -> members.txn(request, attempt), invalidating);
+        } else {
+            members.txn(request, invalidating);
+        }
+    }
+
+    private static boolean onlyReads(TxnRequest txn) {
+        return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+                .allMatch(each -> each.hasRequestTxn() ? onlyReads(each.getRequestTxn()) : each.hasRequestRange());
     }
 
     /**

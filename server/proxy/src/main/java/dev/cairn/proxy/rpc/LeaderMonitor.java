@@ -41,7 +41,7 @@ final class LeaderMonitor implements UpstreamWatch.Listener {
     void open() {
         UpstreamWatch opened = new UpstreamWatch(
                 channel,
-                new Caller("", true, null),
+                new Caller("", true, null, null),
                 WatchCreateRequest.newBuilder()
                         .setKey(KEY)
                         .setStartRevision(REVISION)

@@ -2,6 +2,7 @@ package dev.cairn.proxy.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -26,17 +27,19 @@ import org.jspecify.annotations.Nullable;
  * cached. Writes that bypass the proxy are not noticed: a response may then be outdated until it is removed for another
  * reason. Clients that request serializable reads accept this.
  *
- * <p>Bounded by {@link #ENTRIES_MAX} responses and {@link #BYTES_MAX} bytes; the least recently used response is
- * evicted first. A response of more than {@link #RESPONSE_BYTES_MAX} bytes is not cached. Pending responses are bounded
- * by the calls in flight.
+ * <p>Bounded by {@link #ENTRIES_MAX} responses and by its account; the least recently used response is evicted first. A
+ * response of more than {@link #RESPONSE_BYTES_MAX} bytes is not cached. Pending responses are bounded by the calls in
+ * flight.
  */
 final class RangeCache {
     static final int ENTRIES_MAX = 2048;
-    static final long BYTES_MAX = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
     static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     /** Each operation is compared with all cached ranges, so a larger transaction invalidates all keys instead. */
     static final int TXN_OPERATIONS_MAX = 512;
+
+    /** The objects of one decoded key-value. */
+    private static final int KEY_VALUE_OVERHEAD_BYTES = 150;
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
@@ -105,11 +108,14 @@ final class RangeCache {
     @GuardedBy("lock")
     private final Set<Pending> pending = new HashSet<>();
 
-    @GuardedBy("lock")
-    private long bytes;
+    private final MemoryAccount memory;
 
     @GuardedBy("lock")
     private long compactedRevision;
+
+    RangeCache(MemoryAccount memory) {
+        this.memory = memory;
+    }
 
     /** Returns true if the requested revision is known to be compacted. */
     boolean isCompacted(RangeRequest request) {
@@ -259,8 +265,9 @@ final class RangeCache {
             return;
         }
         remove(cacheKey);
-        entries.put(cacheKey, new Entry(response, size));
-        bytes += size;
+        long heapBytes = size + (long) KEY_VALUE_OVERHEAD_BYTES * response.getKvsCount();
+        entries.put(cacheKey, new Entry(response, heapBytes));
+        memory.take(heapBytes);
         if (isCurrent(cacheKey)) {
             if (cacheKey.single()) {
                 singles.computeIfAbsent(cacheKey.request().getKey(), key -> new HashSet<>())
@@ -269,7 +276,7 @@ final class RangeCache {
                 ranges.add(cacheKey);
             }
         }
-        while (entries.size() > ENTRIES_MAX || bytes > BYTES_MAX) {
+        while (entries.size() > ENTRIES_MAX || (!entries.isEmpty() && memory.isOverdrawn())) {
             Iterator<CacheKey> oldest = entries.keySet().iterator();
             remove(oldest.next());
         }
@@ -281,7 +288,7 @@ final class RangeCache {
         if (entry == null) {
             return;
         }
-        bytes -= entry.bytes();
+        memory.release(entry.bytes());
         ranges.remove(cacheKey);
         ByteString key = cacheKey.request().getKey();
         Set<CacheKey> same = singles.get(key);

@@ -87,7 +87,7 @@ public final class Upstream implements AutoCloseable {
     }
 
     /** @throws ConfigException if an endpoint is invalid */
-    Upstream(Settings settings, EventLoops loops) throws ConfigException {
+    Upstream(Settings settings, EventLoops loops, ResponseMeter meter) throws ConfigException {
         if (settings.endpoints().isEmpty()) {
             throw new ConfigException("etcdclient: no available endpoints");
         }
@@ -117,7 +117,7 @@ public final class Upstream implements AutoCloseable {
         connections = builder.build();
         channel = ClientInterceptors.intercept(
                 connections,
-                new ResponseMemory.ClientSide(),
+                meter,
                 new Caller.ClientSide(EtcdVersion.SERVER),
                 new SendLimit(bytes(settings.maxSendBytes())));
         reconnects = loops.group()

@@ -1,6 +1,10 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
@@ -54,11 +58,15 @@ final class WatchHub {
 
     private static final long RETRY_MILLIS = 100;
 
+    /** The heap of a broadcast with its stream to a member, without its keys. */
+    private static final int BROADCAST_BYTES = 4 << 10;
+
     private final Channel channel;
     private final EventLoop loop;
     private final @Nullable Namespace namespace;
     private final ProxyMetrics metrics;
-    private final WatchMemory memory;
+    private final MemoryPlan memory;
+    private final WatcherAdmission admission;
     private final ReentrantLock lock = new ReentrantLock();
     private final Map<Range, List<Broadcast>> broadcasts = new HashMap<>();
     private final Map<Watcher, Broadcast> broadcastOf = new HashMap<>();
@@ -70,7 +78,8 @@ final class WatchHub {
     }
 
     /** @param namespace prefix of all client keys; null for none */
-    WatchHub(Channel channel, EventLoop loop, @Nullable Namespace namespace, ProxyMetrics metrics, WatchMemory memory) {
+    WatchHub(Channel channel, EventLoop loop, @Nullable Namespace namespace, ProxyMetrics metrics, MemoryPlan memory) {
+        this.admission = new WatcherAdmission(memory);
         this.memory = memory;
         this.channel = channel;
         this.loop = loop;
@@ -79,8 +88,12 @@ final class WatchHub {
         metrics.watchersCoalescingTotal.setSupplier(this::coalesced);
     }
 
-    WatchMemory memory() {
-        return memory;
+    MemoryAccount eventMemory() {
+        return memory.account(MemoryUse.EVENTS);
+    }
+
+    WatcherAdmission admission() {
+        return admission;
     }
 
     private double coalesced() {
@@ -154,7 +167,7 @@ final class WatchHub {
     private final class Broadcast implements UpstreamWatch.Listener {
         private final Range range;
         private final Set<Watcher> receivers = new LinkedHashSet<>();
-        private final Fragments fragments = new Fragments(memory);
+        private final Fragments fragments = new Fragments(memory.account(MemoryUse.RESPONSES));
         private Caller caller;
 
         /** The first revision that has not been delivered; 0 until the members have chosen the start revision. */
@@ -170,6 +183,11 @@ final class WatchHub {
             this.range = range;
             this.caller = caller;
             this.next = next;
+            memory.account(MemoryUse.WATCHERS).take(heapBytes());
+        }
+
+        private long heapBytes() {
+            return (long) BROADCAST_BYTES + range.key().size() + range.end().size();
         }
 
         boolean hasAllFor(Watcher watcher) {
@@ -214,7 +232,11 @@ final class WatchHub {
         }
 
         void end() {
+            if (ended) {
+                return;
+            }
             ended = true;
+            memory.account(MemoryUse.WATCHERS).release(heapBytes());
             fragments.clear();
             List<Broadcast> same = broadcasts.get(range);
             if (same != null) {

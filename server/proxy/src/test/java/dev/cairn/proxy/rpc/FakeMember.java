@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -8,6 +9,7 @@ import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.proto.mvccpb.KeyValue;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -53,7 +55,7 @@ final class FakeMember implements AutoCloseable {
         return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 
-    /** @param revision of the response to each range */
+    /** @param revision of the response to each range, whose value is as long as the request's limit */
     FakeMember(LongSupplier revision) throws IOException {
         server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
                 .intercept(new ServerInterceptor() {
@@ -70,6 +72,8 @@ final class FakeMember implements AutoCloseable {
                     public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
                         answer.onNext(RangeResponse.newBuilder()
                                 .setHeader(header(revision.getAsLong()))
+                                .addKvs(KeyValue.newBuilder()
+                                        .setValue(ByteString.copyFrom(new byte[(int) request.getLimit()])))
                                 .build());
                         answer.onCompleted();
                     }

@@ -3,6 +3,9 @@ package dev.cairn.proxy.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.proto.mvccpb.Event;
 import dev.cairn.proto.mvccpb.KeyValue;
@@ -10,7 +13,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FragmentsTest {
-    private final WatchMemory memory = new WatchMemory(10_000);
+    private final MemoryAccount memory = MemoryPlan.ofProxy(64 << 20).account(MemoryUse.RESPONSES);
+
+    /** A revision has room for one value of this size, and the account for two. */
+    private final int largeBytes = (int) (memory.limit() * 2 / 5);
+
     private final Fragments fragments = new Fragments(memory);
 
     private static Event event(long revision, int valueBytes, int previousBytes) {
@@ -42,12 +49,12 @@ class FragmentsTest {
         assertThat(fragments.add(response(true, six))).isEqualTo(complete());
         assertThat(fragments.add(response(true, seven))).isEqualTo(complete(six, six));
         assertThat(fragments.add(response(false, seven))).isEqualTo(complete(seven, seven));
-        assertThat(memory.incomplete).hasValue(0);
+        assertThat(memory.used()).isZero();
     }
 
     @Test
     void shouldDropPreviousValuesBeforeItGivesUp() {
-        Event deletion = event(5, 0, 6000);
+        Event deletion = event(5, 0, largeBytes);
         fragments.add(response(true, deletion));
         fragments.add(response(true, deletion));
         assertThat(fragments.add(response(false, deletion)))
@@ -56,15 +63,16 @@ class FragmentsTest {
                     assertThat(whole.withPrevious()).isFalse();
                 });
 
-        fragments.add(response(true, event(6, 6000, 0)));
-        assertThat(fragments.add(response(true, event(6, 6000, 0)))).isEqualTo(Fragments.Overflow.TOO_LARGE);
-        assertThat(memory.incomplete).hasValue(0);
+        fragments.add(response(true, event(6, largeBytes, 0)));
+        assertThat(fragments.add(response(true, event(6, largeBytes, 0)))).isEqualTo(Fragments.Overflow.TOO_LARGE);
+        assertThat(memory.used()).isZero();
     }
 
     @Test
     void shouldLeaveTheMemoryToTheWatchThatCameFirst() {
-        Event large = event(5, 6000, 0);
+        Event large = event(5, largeBytes, 0);
         fragments.add(response(true, large));
+        new Fragments(memory).add(response(true, large));
         assertThat(new Fragments(memory).add(response(true, large))).isEqualTo(Fragments.Overflow.NO_ROOM_NOW);
         assertThat(fragments.add(response(false, large))).isEqualTo(complete(large, large));
     }

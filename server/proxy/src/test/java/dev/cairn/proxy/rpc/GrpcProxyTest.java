@@ -8,6 +8,9 @@ import com.google.protobuf.ByteString;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.crypto.tls.DialTls;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
@@ -38,6 +41,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +52,7 @@ import org.junit.jupiter.api.Timeout;
 class GrpcProxyTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
+    private final MemoryPlan memory = MemoryPlan.ofProxy(64 << 20);
     private final AtomicLong revision = new AtomicLong(10);
     private final Deque<Long> staleRevisions = new ArrayDeque<>();
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
@@ -95,7 +100,8 @@ class GrpcProxyTest {
                         ordered,
                         false,
                         Duration.ZERO),
-                loops);
+                loops,
+                memory);
         opened.push(proxy);
         ClientPort port = ClientPort.bind(((Outcome.Start) outcome).config(), MemoryPlan.ofHeap(1 << 30), loops, () -> proxy.content(pages -> {}));
         opened.push(() -> port.stop(Duration.ZERO));
@@ -395,6 +401,39 @@ class GrpcProxyTest {
                 break;
             }
         }
+    }
+
+    @Test
+    void shouldCompleteSimultaneousListsThatFitAloneAndRefuseALongerOne() throws Exception {
+        start(false);
+        long limit = memory.account(MemoryUse.RESPONSES).limit();
+        KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(connection()).withMaxInboundMessageSize(Integer.MAX_VALUE);
+        RangeRequest.Builder list = RangeRequest.newBuilder().setKey(KEY).setLimit(limit / 8);
+
+        for (var response :
+                Stream.generate(() -> kv.range(list.build())).limit(16).toList()) {
+            assertThat(response.get().getKvs(0).getValue().size()).isEqualTo(list.getLimit());
+        }
+        assertThatThrownBy(() -> kv.range(list.setLimit(limit / 2 + 1).build()).get())
+                .hasMessageContaining("RESOURCE_EXHAUSTED");
+    }
+
+    @Test
+    void shouldRefuseAWatcherWithoutRoomAndServeTheOthers() throws Exception {
+        start(false);
+        MemoryAccount watchers = memory.account(MemoryUse.WATCHERS);
+        watchers.take(watchers.room());
+        Client client = new Client().watch(0);
+        FakeMember.Watch watch = member().nextWatch();
+        watch.created(10);
+        assertThat(client.next().getCanceled()).isFalse();
+
+        client.requests.onNext(WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFrom(new byte[100_000])))
+                .build());
+        assertThat(client.next().getCancelReason()).endsWith("too many watchers for the memory of this proxy");
+        watch.answers().onNext(event(11));
+        assertThat(client.next().getEventsCount()).isOne();
     }
 
     @Test

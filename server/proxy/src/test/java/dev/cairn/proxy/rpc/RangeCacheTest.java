@@ -3,6 +3,8 @@ package dev.cairn.proxy.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
@@ -16,7 +18,8 @@ class RangeCacheTest {
     private static final ByteString NONE = ByteString.EMPTY;
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
-    private final RangeCache cache = new RangeCache();
+    private final RangeCache cache =
+            new RangeCache(MemoryPlan.ofProxy(256 << 20).account(MemoryUse.CACHE));
 
     private static ByteString bytes(String text) {
         return ByteString.copyFromUtf8(text);
@@ -144,7 +147,7 @@ class RangeCacheTest {
     void shouldDropWhatAWriteTouchesAndNothingElse() {
         Random random = new Random(11);
         for (int round = 0; round < 200; round++) {
-            RangeCache tried = new RangeCache();
+            RangeCache tried = new RangeCache(MemoryPlan.ofProxy(256 << 20).account(MemoryUse.CACHE));
             List<RangeRequest> filled = new ArrayList<>();
             for (int i = 0; i < 20; i++) {
                 RangeRequest request = random(random);
