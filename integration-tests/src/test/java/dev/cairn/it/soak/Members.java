@@ -2,6 +2,7 @@ package dev.cairn.it.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.process.DeclaredCores;
 import dev.cairn.it.process.Network;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -36,7 +37,7 @@ final class Members implements AutoCloseable {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final ChannelCredentials credentials;
 
-    Members(Network network, Path directory) throws IOException {
+    Members(Network network, Path directory, DeclaredCores cores) throws IOException {
         this.network = network;
         backups = Files.createDirectory(directory.resolve("backups"));
         Authority authority = new Authority("soak");
@@ -66,7 +67,7 @@ final class Members implements AutoCloseable {
         for (int i = 0; i < COUNT; i++) {
             ServerProcess process = ServerProcess.prepare(Programs.ours(), directory.resolve("m" + i))
                     .withPeerTls(tls)
-                    .withVariables(Map.of("CAIRN_PROFILE", ""))
+                    .withVariables(Map.of("CAIRN_PROFILE", "", "CAIRN_JAVA_OPTS", cores.javaOption()))
                     .on(network, i)
                     .reserve();
             processes.add(process);

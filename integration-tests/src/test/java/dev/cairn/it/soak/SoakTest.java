@@ -3,6 +3,7 @@ package dev.cairn.it.soak;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.cairn.it.process.DeclaredCores;
 import dev.cairn.it.process.Network;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
@@ -42,9 +43,10 @@ class SoakTest {
         assumeTrue(missing == null || !LENGTH.isZero(), "Skipped: " + missing);
         assertThat(missing).as("a soak that was asked for is not skipped").isNull();
         long seed = Seed.choose();
-        System.out.println("soak: " + Seed.replay(seed) + ", files in " + directory);
+        DeclaredCores cores = DeclaredCores.draw(seed);
+        System.out.println("soak: " + Seed.replay(seed) + ", " + cores.count() + " cores, files in " + directory);
         try (Network network = Network.of(Members.COUNT);
-                Members members = new Members(network, directory)) {
+                Members members = new Members(network, directory, cores)) {
             members.start();
             try (Soak soak = new Soak(members, seed)) {
                 run(soak, new Footprint(members.process(Soak.SURVIVOR).pid()));
