@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.DeclaredCores;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
@@ -82,7 +83,9 @@ class IllBehavedClientsTest {
                         "--bcrypt-cost=8",
                         "--enable-pprof",
                         "--listen-metrics-urls=http://127.0.0.1:" + metricsPort)
-                .withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx128m"));
+                .withVariables(Map.of(
+                        "CAIRN_JAVA_OPTS",
+                        "-Xmx128m " + DeclaredCores.draw(seed).javaOption()));
         server.start();
         channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
         Command.run(Command.etcdctl(server, "user", "add", "root:secret"), LIMIT)
