@@ -14,9 +14,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** A gateway or gRPC proxy, ours or etcd's, on its own port. Confined to one thread. */
-final class ProxyProcess implements AutoCloseable {
+public final class ProxyProcess implements AutoCloseable {
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
     private static final String READY = "successfully notified init daemon";
 
@@ -41,6 +42,12 @@ final class ProxyProcess implements AutoCloseable {
     }
 
     static ProxyProcess start(Path binary, String kind, Path directory, int port, String... flags) {
+        return start(binary, kind, directory, port, Map.of(), flags);
+    }
+
+    /** Starts a proxy with additional environment variables, and waits until it serves. */
+    public static ProxyProcess start(
+            Path binary, String kind, Path directory, int port, Map<String, String> variables, String... flags) {
         List<String> command = new ArrayList<>(List.of(binary.toString(), kind, "start"));
         command.add("--listen-addr=127.0.0.1:" + port);
         command.addAll(List.of(flags));
@@ -50,6 +57,7 @@ final class ProxyProcess implements AutoCloseable {
                     .directory(directory.toFile())
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile());
+            builder.environment().putAll(variables);
             ProxyProcess proxy = new ProxyProcess(builder.start(), log, port);
             try {
                 await().atMost(START_LIMIT)
@@ -69,7 +77,15 @@ final class ProxyProcess implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
-    String log() {
+    public int port() {
+        return port;
+    }
+
+    public ProcessHandle handle() {
+        return process.toHandle();
+    }
+
+    public String log() {
         try (InputStream in = Files.newInputStream(log)) {
             return new String(in.readAllBytes(), UTF_8);
         } catch (IOException e) {
