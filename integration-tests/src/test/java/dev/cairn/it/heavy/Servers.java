@@ -1,0 +1,178 @@
+package dev.cairn.it.heavy;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.it.cluster.Group;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.it.proxy.ProxyProcess;
+import dev.cairn.testing.Ports;
+import dev.cairn.testing.tls.Authority;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/**
+ * The members and proxies of a load, all of Cairn or all of etcd. Each member has a plain port and one with mutual TLS.
+ * The memory limit is declared and measured, but not enforced, so that no control group is needed. Confined to one
+ * thread.
+ */
+final class Servers implements Closeable {
+    private static final int LEADER = 0;
+    private static final int FOLLOWER = 1;
+    private static final int ABSENT = 2;
+
+    private final Path program;
+    private final Load load;
+    private final Path directory;
+    private final Map<String, String> variables;
+    private final Group group;
+    private final List<Integer> tlsPorts = new ArrayList<>();
+    private final List<ServerProcess> members = new ArrayList<>();
+    private final Map<Load.Route, ProxyProcess> proxies = new HashMap<>();
+    private final PeakMemory memory = new PeakMemory();
+
+    Servers(Path program, Load load, Path directory) {
+        this.program = program;
+        this.load = load;
+        this.directory = directory;
+        variables = Map.of(
+                "CAIRN_JAVA_OPTS",
+                "-XX:MaxRAM=" + load.memoryMib() + "m " + load.cores().javaOption(),
+                "GOMAXPROCS",
+                Integer.toString(load.cores().count()));
+        group = Group.found(directory, List.of());
+    }
+
+    /** Starts the members. If the load has one that catches up, it is stopped again. */
+    void start() throws IOException {
+        Authority authority = new Authority("heavy");
+        authority.write(file("ca.crt"));
+        Authority.write(authority.server("EC", "127.0.0.1"), file("server.crt"), file("server.key"));
+        // A proxy refuses to present a certificate with a common name.
+        Authority.write(authority.nameless(), file("client.crt"), file("client.key"));
+        int[] all = IntStream.range(0, load.catchesUp() ? 3 : 1)
+                .map(i -> group.prepare(program))
+                .toArray();
+        IntStream.of(all).forEach(this::configure);
+        group.start(all);
+        follow(LEADER);
+        if (load.catchesUp()) {
+            follow(FOLLOWER);
+            group.makeLeader(LEADER);
+            group.member(ABSENT).kill();
+        }
+    }
+
+    private void configure(int number) {
+        ServerProcess member = group.member(number);
+        tlsPorts.add(Ports.next());
+        List<String> flags = new ArrayList<>(listenerTls());
+        flags.add("--listen-client-urls=" + member.clientUrl() + ",https://127.0.0.1:" + tlsPorts.get(number));
+        flags.add("--quota-backend-bytes=" + load.quotaBytes());
+        // All servers and clients share the cores of one machine, which must not cause an election.
+        flags.add("--election-timeout=5000");
+        member.withVariables(variables).withFlags(group.flags(number, "new", flags.toArray(String[]::new)));
+    }
+
+    private void follow(int number) {
+        members.add(group.member(number));
+        memory.follow("m" + number, group.member(number).pid());
+    }
+
+    /** Starts the absent member, and waits until it is ready. */
+    void startAbsentMember(Duration limit) {
+        ServerProcess member = group.member(ABSENT);
+        long formerPid = member.pid();
+        Thread starting = member.startInBackground(limit);
+        // A member catches up before it is ready, so the samples must begin earlier.
+        member.await("a new process", limit, () -> member.pid() != formerPid);
+        follow(ABSENT);
+        Uninterruptibles.joinUninterruptibly(starting);
+    }
+
+    /** Returns the port of a route. Starts its proxy at the first use. */
+    int port(Load.Route route) {
+        return route.proxied()
+                ? proxies.computeIfAbsent(route, this::startProxy).port()
+                : memberPort(route);
+    }
+
+    private int memberPort(Load.Route route) {
+        int number = route.toFollower() ? FOLLOWER : LEADER;
+        return route.tls() ? tlsPorts.get(number) : group.member(number).clientPort();
+    }
+
+    private ProxyProcess startProxy(Load.Route route) {
+        List<String> flags =
+                new ArrayList<>(List.of("--endpoints=127.0.0.1:" + memberPort(route), "--advertise-client-url="));
+        if (route.tls()) {
+            flags.addAll(listenerTls());
+            flags.addAll(List.of(
+                    "--cacert=" + file("ca.crt"), "--cert=" + file("client.crt"), "--key=" + file("client.key")));
+        }
+        ProxyProcess proxy = ProxyProcess.start(
+                program, "grpc-proxy", directory, Ports.next(), variables, flags.toArray(String[]::new));
+        memory.follow("proxy", proxy.handle().pid());
+        return proxy;
+    }
+
+    private List<String> listenerTls() {
+        return List.of(
+                "--cert-file=" + file("server.crt"),
+                "--key-file=" + file("server.key"),
+                "--trusted-ca-file=" + file("ca.crt"));
+    }
+
+    private Path file(String name) {
+        return directory.resolve(name);
+    }
+
+    ServerProcess leader() {
+        return group.member(LEADER);
+    }
+
+    Map<String, Integer> peaksMib() {
+        return memory.peaksMib();
+    }
+
+    /** Reads the logs, because an alarm may have ended by itself. */
+    boolean hasRaisedAlarm() {
+        return members.stream().anyMatch(member -> member.log().contains("alarm raised"));
+    }
+
+    void checkRunning() {
+        for (ServerProcess member : members) {
+            if (!member.isRunning()) {
+                throw new AssertionError("a member has ended\n" + member.logTail());
+            }
+        }
+        for (ProxyProcess proxy : proxies.values()) {
+            if (!proxy.handle().isAlive()) {
+                throw new AssertionError("a proxy has ended\n" + proxy.log());
+            }
+        }
+    }
+
+    /** Waits until each member accepts a write that is not small and serves a read, and all have the same data. */
+    void checkServing() {
+        for (int number = 0; number < members.size(); number++) {
+            group.ctlUntilDone(number, "put", "/afterwards", "v".repeat(100_000));
+            group.ctlUntilDone(number, "get", "/afterwards");
+        }
+        if (load.catchesUp()) {
+            group.awaitEqualStores();
+        }
+    }
+
+    @Override
+    public void close() {
+        memory.close();
+        proxies.values().forEach(ProxyProcess::close);
+        group.close();
+    }
+}
