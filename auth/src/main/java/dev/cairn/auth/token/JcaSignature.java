@@ -44,8 +44,7 @@ final class JcaSignature implements JWSSigner, JWSVerifier {
             if (algorithm.family == JwtAlgorithm.Family.HMAC) {
                 return Base64URL.encode(mac(signingKey, signingInput));
             }
-            Signature signature = signature();
-            signature.initSign((PrivateKey) signingKey);
+            Signature signature = signature(signingKey);
             signature.update(signingInput);
             return Base64URL.encode(signature.sign());
         } catch (GeneralSecurityException e) {
@@ -65,8 +64,7 @@ final class JcaSignature implements JWSSigner, JWSVerifier {
             if (algorithm.family == JwtAlgorithm.Family.HMAC) {
                 return MessageDigest.isEqual(mac(verifyingKey, signingInput), decoded);
             }
-            Signature signature = signature();
-            signature.initVerify((PublicKey) verifyingKey);
+            Signature signature = signature(verifyingKey);
             signature.update(signingInput);
             return signature.verify(decoded);
         } catch (GeneralSecurityException e) {
@@ -81,8 +79,14 @@ final class JcaSignature implements JWSSigner, JWSVerifier {
         return mac.doFinal(input);
     }
 
-    private Signature signature() throws GeneralSecurityException {
+    private Signature signature(Key key) throws GeneralSecurityException {
         Signature signature = Signature.getInstance(algorithm.jdkName);
+        // The key comes before the parameters, so that it selects the provider.
+        if (key instanceof PrivateKey privateKey) {
+            signature.initSign(privateKey);
+        } else {
+            signature.initVerify((PublicKey) key);
+        }
         if (algorithm.family == JwtAlgorithm.Family.RSA_PSS) {
             String digest = "SHA-" + algorithm.digestBits;
             signature.setParameter(new PSSParameterSpec(
