@@ -80,6 +80,8 @@
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <jnr-ffi.version>2.2.18</jnr-ffi.version>
     <zstd-jni.version>1.6.0-1</zstd-jni.version>
+    <!-- Its jars contain no licences. Update those in deploy/src/legal with it. -->
+    <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <micrometer.version>1.17.3</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.8</logback.version>
@@ -349,6 +351,18 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd-jni.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.cryptools</groupId>
+        <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+        <classifier>linux-x86_64</classifier>
+        <version>${corretto-crypto.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.cryptools</groupId>
+        <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+        <classifier>linux-aarch_64</classifier>
+        <version>${corretto-crypto.version}</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>

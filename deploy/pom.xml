@@ -29,6 +29,17 @@
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-s3</artifactId>
     </dependency>
+    <!-- The native ciphers. Both jars have the same classes. -->
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <classifier>linux-x86_64</classifier>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <classifier>linux-aarch_64</classifier>
+    </dependency>
   </dependencies>
 
   <build>

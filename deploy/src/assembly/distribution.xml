@@ -19,6 +19,11 @@
       <directory>${project.basedir}/src/conf</directory>
       <outputDirectory>conf</outputDirectory>
     </fileSet>
+    <!-- The licences of libraries whose jars lack them. -->
+    <fileSet>
+      <directory>${project.basedir}/src/legal</directory>
+      <outputDirectory>legal</outputDirectory>
+    </fileSet>
     <fileSet>
       <directory>${project.basedir}/..</directory>
       <outputDirectory>.</outputDirectory>
@@ -87,6 +92,21 @@
           <include>META-INF/native/*epoll*.so</include>
           <include>linux/amd64/libzstd-jni-*.so</include>
           <include>linux/aarch64/libzstd-jni-*.so</include>
+        </includes>
+      </unpackOptions>
+    </dependencySet>
+    <!-- The native ciphers have the same file name on each platform. -->
+    <dependencySet>
+      <outputDirectory>lib/native/${artifact.classifier}</outputDirectory>
+      <scope>runtime</scope>
+      <useProjectArtifact>false</useProjectArtifact>
+      <includes>
+        <include>software.amazon.cryptools:*</include>
+      </includes>
+      <unpack>true</unpack>
+      <unpackOptions>
+        <includes>
+          <include>**/*.so</include>
         </includes>
       </unpackOptions>
     </dependencySet>

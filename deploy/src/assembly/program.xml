@@ -35,6 +35,10 @@
           <exclude>META-INF/versions/**</exclude>
           <!-- BoringSSL. All TLS is the JDK's. -->
           <exclude>META-INF/native/*tcnative*</exclude>
+          <!-- The native ciphers are loaded only from lib/native. -->
+          <exclude>com/amazon/corretto/**/*.so</exclude>
+          <!-- The JDK would load these providers whenever it looks for one of its own that the runtime lacks. -->
+          <exclude>META-INF/services/java.security.Provider</exclude>
           <!-- Bouncy Castle as a provider for the JDK, which is not used. These were a quarter of all entries. -->
           <exclude>org/bouncycastle/jcajce/**</exclude>
           <exclude>org/bouncycastle/jce/**</exclude>

@@ -74,7 +74,7 @@ public final class Main {
         StartConfigurator.ownProcess();
         OutOfMemoryExit.install();
         SystemNames.disableJvmCache();
-        ProcessTls.claimProcess();
+        ProcessTls.claimServerProcess();
         if (arguments.length > 0 && !arguments[0].startsWith("-")) {
             // A proxy serves until the end of the next call.
             ClassCacheMaker.startIfRequested();

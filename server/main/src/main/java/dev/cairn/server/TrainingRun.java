@@ -3,6 +3,7 @@ package dev.cairn.server;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.crypto.ProcessTls;
 import dev.cairn.member.api.RequestText;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.telemetry.logging.StartConfigurator;
@@ -31,6 +32,7 @@ public final class TrainingRun {
     /** @param arguments a temporary directory */
     public static void main(String[] arguments) throws Exception {
         StartConfigurator.ownProcess();
+        ProcessTls.claimServerProcess();
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> fail(thread.getName(), failure));
         CompletableFuture.delayedExecutor(LIMIT.toSeconds(), TimeUnit.SECONDS)
                 .execute(() -> Runtime.getRuntime().halt(1));

@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.security.GeneralSecurityException;
 import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.Security;
 import java.security.cert.CRL;
@@ -17,10 +18,11 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
- * Lifts the limits of the runtime's TLS that Go does not have. They can be changed only for the whole JVM, so only
- * Cairn's own process does that, and not an application that embeds a member. Thread-safe.
+ * Lifts the limits of the runtime's TLS that Go does not have, and installs {@link NativeCiphers}. Both affect the whole
+ * JVM, so only Cairn's own process does that, and not an application that embeds a member. Thread-safe.
  */
 public final class ProcessTls {
     /** Go's limit for a message with certificates. It has no limit on their number. */
@@ -29,7 +31,7 @@ public final class ProcessTls {
     private static final String CHAIN_LENGTH = "2048";
 
     private static volatile boolean ownProcess;
-    private static volatile boolean installed;
+    private static volatile boolean nativeWanted;
 
     private ProcessTls() {}
 
@@ -40,19 +42,59 @@ public final class ProcessTls {
         System.getProperties().putIfAbsent("jdk.tls.maxCertificateChainLength", CHAIN_LENGTH);
     }
 
+    /**
+     * Like {@link #claimProcess}, for a member or proxy. Its TLS uses native ciphers, unless the system property
+     * {@code cairn.ciphers} is {@code jdk}.
+     */
+    public static void claimServerProcess() {
+        claimProcess();
+        NativeCiphers.configureProcess();
+        nativeWanted = !"jdk".equals(System.getProperty("cairn.ciphers"));
+    }
+
     static boolean isOwnProcess() {
         return ownProcess;
     }
 
     /**
-     * Lets handshakes receive the certificates that only Go parses. Changing the providers loads all of them, so that
-     * waits until a context for TLS is needed.
+     * Lets handshakes receive the certificates that only Go parses, and use the native ciphers. Changing the providers
+     * loads all of them, so that waits until a context for TLS is needed.
      */
     public static void beforeHandshakes() {
-        // Of two threads, the second finds the provider installed, and changes nothing.
-        if (ownProcess && !installed) {
+        installedCiphers();
+    }
+
+    /** Returns an equivalent key that signs in native code, or else the key itself. */
+    public static PrivateKey accelerated(PrivateKey key) {
+        NativeCiphers ciphers = installedCiphers();
+        return ciphers == null ? key : ciphers.adopt(key);
+    }
+
+    private static @Nullable NativeCiphers installedCiphers() {
+        return ownProcess ? Installation.CIPHERS : null;
+    }
+
+    /** The first use of this class installs the providers. Other threads wait for that. */
+    private static final class Installation {
+        static final @Nullable NativeCiphers CIPHERS = install();
+
+        private static @Nullable NativeCiphers install() {
             Security.insertProviderAt(new LenientProvider(), 1);
-            installed = true;
+            if (!nativeWanted) {
+                return null;
+            }
+            try {
+                NativeCiphers ciphers = NativeCiphers.load();
+                Security.insertProviderAt(ciphers, 1);
+                return ciphers;
+            } catch (GeneralSecurityException e) {
+                LoggerFactory.getLogger(ProcessTls.class)
+                        .atWarn()
+                        .setMessage("failed to load the native ciphers; TLS uses the slower ones of the JDK")
+                        .addKeyValue("error", e.getMessage())
+                        .log();
+                return null;
+            }
         }
     }
 

@@ -133,10 +133,11 @@ final class SubjectKey {
     private boolean verify(String name, Der parameters, byte[] signed, byte[] signature)
             throws GeneralSecurityException {
         Signature verifier = Signature.getInstance(name);
+        // The key comes before the parameters, so that it selects the provider.
+        verifier.initVerify(publicKey());
         if (name.equals("RSASSA-PSS")) {
             verifier.setParameter(pss(parameters.next(Der.SEQUENCE)));
         }
-        verifier.initVerify(publicKey());
         verifier.update(signed);
         return verifier.verify(signature);
     }

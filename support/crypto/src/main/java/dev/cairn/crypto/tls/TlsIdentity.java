@@ -1,6 +1,7 @@
 package dev.cairn.crypto.tls;
 
 import dev.cairn.crypto.ParsedCertificate;
+import dev.cairn.crypto.ProcessTls;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.Principal;
@@ -34,11 +35,14 @@ public final class TlsIdentity extends X509ExtendedKeyManager {
             throw certificateFile.bad(
                     "the first certificate has a key that TLS cannot use; use RSA with at least 1024 bits, ECDSA on P-256, P-384 or P-521, or Ed25519");
         }
-        if (!matches(key, chain.get(0))) {
-            String verb = keyFile.source().isOfApplication() ? "belong to" : "match";
-            throw keyFile.bad("the key does not " + verb + " the first certificate in " + certificateFile.path());
+        // The JDK signs with a key that the native library reads but cannot use.
+        for (PrivateKey candidate : List.of(ProcessTls.accelerated(key), key)) {
+            if (matches(candidate, chain.get(0))) {
+                return new TlsIdentity(chain.toArray(X509Certificate[]::new), candidate);
+            }
         }
-        return new TlsIdentity(chain.toArray(X509Certificate[]::new), key);
+        String verb = keyFile.source().isOfApplication() ? "belong to" : "match";
+        throw keyFile.bad("the key does not " + verb + " the first certificate in " + certificateFile.path());
     }
 
     /** The first certificate of the chain. */
@@ -63,8 +67,8 @@ public final class TlsIdentity extends X509ExtendedKeyManager {
             verifier.initVerify(certificate.getPublicKey());
             verifier.update(probe);
             return verifier.verify(signed);
-        } catch (GeneralSecurityException | IllegalStateException e) {
-            // The keys have different algorithms, or the public one is malformed.
+        } catch (GeneralSecurityException | RuntimeException e) {
+            // The keys have different algorithms, the public one is malformed, or the native library has failed.
             return false;
         }
     }
