@@ -229,3 +229,33 @@ make_cache() {
         exit 1
     fi
 }
+
+# Creates the cache and exits, if CAIRN_PREPARE says so.
+prepare_if_asked() {
+    case ${CAIRN_PREPARE:-} in
+        yes | background)
+            # Under the name of this script, it would be taken for a server.
+            { printf class-cache >/proc/self/comm; } 2>/dev/null
+            [ "${CAIRN_CACHE:-}" = off ] || find_cache || [ -z "$cache" ] || make_cache
+            exit 0
+            ;;
+        '' | no) ;;
+        *) warn "ignoring CAIRN_PREPARE=$CAIRN_PREPARE; the value that creates the class cache is yes" ;;
+    esac
+}
+
+# Sets "cache_option" for this start, and "archive" if it has a cache.
+choose_cache() {
+    cache_option='' archive=''
+    if [ "${CAIRN_CACHE:-}" = off ]; then
+        :
+    elif find_cache; then
+        cache_option=-XX:AOTCache=$archive
+        [ "$java_version" -ge 25 ] || cache_option=-XX:SharedArchiveFile=$archive
+        # A cache that is not relocated stays in the page cache. Newer JDKs may not know the option.
+        [ "$java_version" -gt 25 ] || tuning="$tuning -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
+    elif [ -n "$cache" ] && [ "$((memory - heap))" -ge 590 ]; then
+        # The server creates the cache once it serves. That takes a second JVM, for which there is room.
+        cache_option=-Dcairn.cache.script=$home/bin/etcd
+    fi
+}

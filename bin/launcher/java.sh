@@ -53,8 +53,9 @@ find_java() {
     done
     path_java=$(command -v java 2>/dev/null) || path_java=''
     if [ -n "$path_java" ] && [ "$java_version" -lt 17 ]; then
-        resolve_links "$path_java"
-        consider "${resolved%/bin/java}" "${1:-}"
+        # The subshell keeps "main" as it is.
+        path_java=$(resolve_links "$path_java" && printf %s "$resolved")
+        consider "${path_java%/bin/java}" "${1:-}"
     fi
     [ "$java_version" -ge 17 ]
 }

@@ -36,8 +36,7 @@ COPY --from=distribution /out /opt/cairn
 COPY --from=etcdctl /out/legal /opt/cairn/legal/etcdctl
 
 ENV CAIRN_JAVA_HOME=/opt/java \
-    CAIRN_CACHE=/opt/cairn/cache \
-    CAIRN_GC=serial
+    CAIRN_CACHE=/opt/cairn/cache
 # Changes no copied file, because the layer would hold that file a second time. Any user may create a data directory.
 RUN CAIRN_PREPARE=yes /opt/cairn/bin/etcd \
     && ln -s /opt/cairn/deploy/container/etcd /opt/cairn/bin/etcdutl /usr/local/bin/ \

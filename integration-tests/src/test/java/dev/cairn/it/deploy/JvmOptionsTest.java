@@ -77,8 +77,7 @@ class JvmOptionsTest {
             1g,       8,     384,  Serial,    4, true
             1536m,    2,     512,  Serial,    4, true
             4g,       2,     1024, Serial,    4, true
-            16g,      3,     2048, Serial,    4, true
-            16g,      4,     2048, Parallel,  4, true
+            16g,      16,    2048, Serial,    4, true
             """)
     void shouldFollowTheLimits(String memory, int cores, long heap, String collector, String tier, boolean creates) {
         // The path of the JDK is part of the name of a cache, so none that exists is found.
@@ -157,6 +156,51 @@ class JvmOptionsTest {
         assertThat(print(variable, "-XX:+UseG1GC -Xlog:gc").success()).contains("Using G1");
         assertThat(print(variable, "-XX:+UseZGC -Xlog:gc").success()).contains("Using The Z Garbage Collector");
         assertThat(print(variable, "-Xshare:off").err()).doesNotContain("cairn.cache.script");
+    }
+
+    @Test
+    void shouldUseTheParallelCollectorIfAsked() {
+        assertThat(flag(print("CAIRN_GC", "parallel"), "UseParallelGC")).isEqualTo("true");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void shouldFitAToolIntoWhatTheMemberLeavesFree(int version) throws IOException {
+        Command.Result beside = printToolInPod(version, 216);
+        assertThat(mebibytes(beside, "MaxHeapSize")).isEqualTo(88);
+        assertThat(mebibytes(beside, "InitialHeapSize")).isEqualTo(16);
+        assertThat(flag(beside, "TieredStopAtLevel")).isEqualTo("1");
+
+        assertThat(mebibytes(printToolInPod(version, 4), "MaxHeapSize")).as("without a member").isEqualTo(256);
+
+        Command.Result refused = printToolInPod(version, 400);
+        assertThat(refused.exit()).isEqualTo(1);
+        assertThat(refused.out()).isEmpty();
+        assertThat(refused.err()).contains("uses 400 of 512 MiB", "a container of its own");
+    }
+
+    /**
+     * Runs etcdutl with a member's heap options. In a private mount namespace, files stand for a control group of 512
+     * MiB, of which the page cache fills all that is not used.
+     */
+    private Command.Result printToolInPod(int version, long usedMebibytes) throws IOException {
+        assumeTrue(Command.run(List.of("sh", "-c", "unshare -m true"), LIMIT).exit() == 0, "Skipped: needs root");
+        boolean v1 = version == 1;
+        long limit = 512 << 20;
+        long halfOfCache = (limit - (usedMebibytes << 20)) / 2;
+        Path group = Files.createDirectories(directory.resolve(v1 ? "groups/memory/pod" : "groups"));
+        Files.writeString(directory.resolve("own"), v1 ? "4:memory:/pod/container\n" : "0::/\n");
+        Files.writeString(group.resolve(v1 ? "memory.limit_in_bytes" : "memory.max"), limit + "\n");
+        Files.writeString(group.resolve(v1 ? "memory.usage_in_bytes" : "memory.current"), limit + "\n");
+        String cache = "active_file " + halfOfCache + "\ninactive_file " + halfOfCache + "\n";
+        Files.writeString(group.resolve("memory.stat"), v1 ? cache + cache.replaceAll("(?m)^", "total_") : cache);
+        String script = "mount --bind groups /sys/fs/cgroup && mount --bind own /proc/$$/cgroup && exec \"$0\"utl version";
+        String options = "-Xms256m -Xmx256m -XX:-UseContainerSupport -XX:+PrintFlagsFinal --dry-run";
+        return Command.start(
+                        List.of("unshare", "-m", "--propagation=private", "sh", "-c", script, Programs.ours().toString()),
+                        Map.of("CAIRN_PROFILE", "", "CAIRN_JAVA_OPTS", options),
+                        directory)
+                .await(LIMIT);
     }
 
     @Test
