@@ -97,11 +97,27 @@
     </dependencySet>
     <!-- The native ciphers have the same file name on each platform. -->
     <dependencySet>
-      <outputDirectory>lib/native/${artifact.classifier}</outputDirectory>
+      <outputDirectory>lib/native/linux-x86_64</outputDirectory>
       <scope>runtime</scope>
       <useProjectArtifact>false</useProjectArtifact>
+      <useStrictFiltering>true</useStrictFiltering>
       <includes>
-        <include>software.amazon.cryptools:*</include>
+        <include>software.amazon.cryptools:*:jar:linux-x86_64:*</include>
+      </includes>
+      <unpack>true</unpack>
+      <unpackOptions>
+        <includes>
+          <include>**/*.so</include>
+        </includes>
+      </unpackOptions>
+    </dependencySet>
+    <dependencySet>
+      <outputDirectory>lib/native/linux-aarch_64</outputDirectory>
+      <scope>runtime</scope>
+      <useProjectArtifact>false</useProjectArtifact>
+      <useStrictFiltering>true</useStrictFiltering>
+      <includes>
+        <include>software.amazon.cryptools:*:jar:linux-aarch_64:*</include>
       </includes>
       <unpack>true</unpack>
       <unpackOptions>
