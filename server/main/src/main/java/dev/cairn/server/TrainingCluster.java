@@ -52,6 +52,7 @@ final class TrainingCluster {
         load(members.get(1), "/stopped");
         members.set(2, start(2).get());
         load(members.get(2), "/restarted");
+        members.forEach(member -> member.server().transferLeadership());
         for (ListeningMember member : members) {
             member.disconnect();
             member.server().close();

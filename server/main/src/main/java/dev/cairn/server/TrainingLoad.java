@@ -22,10 +22,11 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The requests of a Kubernetes API server, for {@link TrainingCluster}: guarded updates of small and large objects,
- * keys under a lease, a watch with previous values, gets, a list and a compaction. Stateless.
+ * keys under a lease, a watch with previous values, gets, lists and a compaction. Stateless.
  */
 final class TrainingLoad {
     private static final int KEYS = 50;
+    private static final int PAGES = 100;
     private static final int SMALL_BYTES = 500;
     private static final int LARGE_BYTES = 12_000;
     private static final int SECONDS_MAX = 60;
@@ -67,13 +68,12 @@ final class TrainingLoad {
                     .build());
             watch.read();
         }
-        long listed = kv.range(RangeRequest.newBuilder()
-                        .setKey(first)
-                        .setRangeEnd(end)
-                        .setLimit(KEYS - 1)
-                        .build())
-                .getHeader()
-                .getRevision();
+        RangeRequest.Builder page =
+                RangeRequest.newBuilder().setKey(first).setRangeEnd(end).setLimit(KEYS - 1);
+        long listed = 0;
+        for (int i = 0; i < PAGES; i++) {
+            listed = kv.range(page.setRevision(listed).build()).getHeader().getRevision();
+        }
         kv.compact(CompactionRequest.newBuilder().setRevision(listed).build());
     }
 
