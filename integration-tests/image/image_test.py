@@ -112,8 +112,11 @@ class ImageTest(ContainerTest):
         self.assert_healthy(waiting.await_page("http://127.0.0.1:2381/livez"), False)
         waiting.kill()
         url = "https://127.0.0.1:2379"
-        tls = self.start(IMAGE, "--auto-tls", f"--listen-client-urls={url}", f"--advertise-client-urls={url}")
+        tls = self.start("--read-only", "--read-only-tmpfs=false", "--volume=data:/var/lib/etcd", IMAGE,
+                         "--auto-tls", f"--listen-client-urls={url}", f"--advertise-client-urls={url}")
         tls.etcdctl(f"--endpoints={url}", "--insecure-skip-tls-verify", "endpoint", "health")
+        self.assertIn("CorrettoCryptoProvider.so", tls.process_file("maps"))
+        self.assertNotIn("failed to load the native ciphers", tls.log())
         check = tls.health_check()
         self.assertEqual((check.returncode, check.stdout.split(";")[0]), (0, "not checked: no URL without TLS"))
 

@@ -51,6 +51,9 @@ class ImageModulesTest {
             server.start();
             assertThat(server.page("/health")).startsWith("200 ");
             assertThat(server.page("/metrics")).startsWith("200 ");
+            assertThat(Files.readString(Path.of("/proc/" + server.pid() + "/maps")))
+                    .as("a member without TLS does not load the native ciphers")
+                    .doesNotContain("CorrettoCryptoProvider");
             List<String> command = List.of(Files.readString(Path.of("/proc/" + server.pid() + "/cmdline"))
                     .split("\0"));
             jar = Path.of(command.get(command.indexOf("-cp") + 1));

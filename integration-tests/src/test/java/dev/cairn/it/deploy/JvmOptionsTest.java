@@ -171,7 +171,9 @@ class JvmOptionsTest {
         assertThat(mebibytes(beside, "InitialHeapSize")).isEqualTo(16);
         assertThat(flag(beside, "TieredStopAtLevel")).isEqualTo("1");
 
-        assertThat(mebibytes(printToolInPod(version, 4), "MaxHeapSize")).as("without a member").isEqualTo(256);
+        assertThat(mebibytes(printToolInPod(version, 4), "MaxHeapSize"))
+                .as("without a member")
+                .isEqualTo(256);
 
         Command.Result refused = printToolInPod(version, 400);
         assertThat(refused.exit()).isEqualTo(1);
@@ -194,10 +196,18 @@ class JvmOptionsTest {
         Files.writeString(group.resolve(v1 ? "memory.usage_in_bytes" : "memory.current"), limit + "\n");
         String cache = "active_file " + halfOfCache + "\ninactive_file " + halfOfCache + "\n";
         Files.writeString(group.resolve("memory.stat"), v1 ? cache + cache.replaceAll("(?m)^", "total_") : cache);
-        String script = "mount --bind groups /sys/fs/cgroup && mount --bind own /proc/$$/cgroup && exec \"$0\"utl version";
+        String script =
+                "mount --bind groups /sys/fs/cgroup && mount --bind own /proc/$$/cgroup && exec \"$0\"utl version";
         String options = "-Xms256m -Xmx256m -XX:-UseContainerSupport -XX:+PrintFlagsFinal --dry-run";
         return Command.start(
-                        List.of("unshare", "-m", "--propagation=private", "sh", "-c", script, Programs.ours().toString()),
+                        List.of(
+                                "unshare",
+                                "-m",
+                                "--propagation=private",
+                                "sh",
+                                "-c",
+                                script,
+                                Programs.ours().toString()),
                         Map.of("CAIRN_PROFILE", "", "CAIRN_JAVA_OPTS", options),
                         directory)
                 .await(LIMIT);

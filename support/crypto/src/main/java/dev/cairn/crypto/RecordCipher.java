@@ -44,13 +44,17 @@ final class RecordCipher extends CipherSpi {
     }
 
     @Override
-    protected byte[] engineDoFinal(byte @Nullable [] input, int offset, int length) throws IllegalBlockSizeException, BadPaddingException {
+    protected byte[] engineDoFinal(byte @Nullable [] input, int offset, int length)
+            throws IllegalBlockSizeException, BadPaddingException {
         return input == null ? cipher.doFinal() : cipher.doFinal(input, offset, length);
     }
 
     @Override
-    protected int engineDoFinal(byte @Nullable [] input, int offset, int length, byte[] output, int outputOffset) throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
-        return input == null ? cipher.doFinal(output, outputOffset) : cipher.doFinal(input, offset, length, output, outputOffset);
+    protected int engineDoFinal(byte @Nullable [] input, int offset, int length, byte[] output, int outputOffset)
+            throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
+        return input == null
+                ? cipher.doFinal(output, outputOffset)
+                : cipher.doFinal(input, offset, length, output, outputOffset);
     }
 
     @Override
@@ -59,12 +63,14 @@ final class RecordCipher extends CipherSpi {
     }
 
     @Override
-    protected void engineInit(int mode, Key key, AlgorithmParameterSpec parameters, SecureRandom random) throws InvalidKeyException, InvalidAlgorithmParameterException {
+    protected void engineInit(int mode, Key key, AlgorithmParameterSpec parameters, SecureRandom random)
+            throws InvalidKeyException, InvalidAlgorithmParameterException {
         cipher.init(mode, key, parameters, random);
     }
 
     @Override
-    protected void engineInit(int mode, Key key, AlgorithmParameters parameters, SecureRandom random) throws InvalidKeyException, InvalidAlgorithmParameterException {
+    protected void engineInit(int mode, Key key, AlgorithmParameters parameters, SecureRandom random)
+            throws InvalidKeyException, InvalidAlgorithmParameterException {
         cipher.init(mode, key, parameters, random);
     }
 
@@ -84,7 +90,8 @@ final class RecordCipher extends CipherSpi {
     }
 
     @Override
-    protected int engineUpdate(byte[] input, int offset, int length, byte[] output, int outputOffset) throws ShortBufferException {
+    protected int engineUpdate(byte[] input, int offset, int length, byte[] output, int outputOffset)
+            throws ShortBufferException {
         return cipher.update(input, offset, length, output, outputOffset);
     }
 
