@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #adopt} has returned. The JDK still parses all keys and verifies all signatures, so the library has no say in
  * what is accepted. Only the distribution contains the library, which is therefore loaded by name. Thread-safe.
  *
- * <p>The JDK chooses the provider of a {@link java.security.Signature} at the first call. Code that uses RSASSA-PSS must
- * set the key before the parameters, or it gets this provider for any key.
+ * <p>The JDK chooses the provider of a {@link java.security.Signature} at the first call. Code that uses RSASSA-PSS
+ * must set the key before the parameters, or it gets this provider for any key.
  */
 final class NativeCiphers extends Provider {
     private static final long serialVersionUID = 1;

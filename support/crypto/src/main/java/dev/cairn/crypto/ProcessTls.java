@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lifts the limits of the runtime's TLS that Go does not have, and installs {@link NativeCiphers}. Both affect the whole
- * JVM, so only Cairn's own process does that, and not an application that embeds a member. Thread-safe.
+ * Lifts the limits of the runtime's TLS that Go does not have, and installs {@link NativeCiphers}. Both affect the
+ * whole JVM, so only Cairn's own process does that, and not an application that embeds a member. Thread-safe.
  */
 public final class ProcessTls {
     /** Go's limit for a message with certificates. It has no limit on their number. */
