@@ -161,7 +161,7 @@ final class TlsHandshakeGate extends GatedDecoder {
 
     /** @param tasks runs the delegated tasks of the engine */
     private void install(ChannelHandlerContext ctx, SSLEngine engine, Executor tasks) {
-        SslHandler tls = new SslHandler(engine, false, tasks) {
+        SslHandler tls = new GatheringSslHandler(engine, tasks) {
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
                 OutOfMemory.check(cause);
