@@ -109,7 +109,8 @@ final class EntryBuffer {
         checkInside(low);
         checkInside(high - 1);
         int from = head + (int) (low - firstIndex);
-        return List.of(Arrays.copyOfRange(array, from, from + (int) (high - low)));
+        int count = (int) (high - low);
+        return count == 1 ? List.of(array[from]) : List.of(Arrays.copyOfRange(array, from, from + count));
     }
 
     /**

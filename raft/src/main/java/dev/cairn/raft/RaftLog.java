@@ -114,7 +114,8 @@ final class RaftLog {
     /** Whether the log has an entry of this term at this index. Term zero matches index zero, the start of the log. */
     boolean matches(long term, long index) {
         try {
-            return term(index) == term;
+            // Each new entry from a leader lies beyond the end, which is too common for an exception.
+            return index <= lastIndex() && term(index) == term;
         } catch (StorageException e) {
             return false;
         }

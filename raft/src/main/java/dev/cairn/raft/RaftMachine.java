@@ -148,6 +148,15 @@ final class RaftMachine {
         return new SoftState(leader, role.kind());
     }
 
+    /** Asked several times for each message. A record's {@code equals} is slow until C2 has compiled its caller. */
+    boolean isIn(HardState state) {
+        return state.term() == term && state.vote() == vote && state.commit() == log.committed();
+    }
+
+    boolean isIn(SoftState state) {
+        return state.leader() == leader && state.role() == role.kind();
+    }
+
     List<ReadState> readStates() {
         return readStates;
     }

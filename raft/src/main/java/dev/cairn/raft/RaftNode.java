@@ -230,8 +230,8 @@ public final class RaftNode {
 
     /** Whether {@link #ready} has anything to return. */
     public boolean hasReady() {
-        return !machine.softState().equals(previousSoftState)
-                || !machine.hardState().equals(previousHardState)
+        return !machine.isIn(previousSoftState)
+                || !machine.isIn(previousHardState)
                 || machine.log().nextUnstableSnapshot() != null
                 || !machine.outbox().isEmpty()
                 || machine.log().hasNextUnstableEntries()
@@ -255,7 +255,7 @@ public final class RaftNode {
         List<Entry> entries = log.nextUnstableEntries();
         List<Entry> committed = log.nextCommittedEntries(mayApplyUnstable());
         Snapshot unstableSnapshot = log.nextUnstableSnapshot();
-        HardState changedHard = hard.equals(previousHardState) ? HardState.EMPTY : hard;
+        HardState changedHard = machine.isIn(previousHardState) ? HardState.EMPTY : hard;
         Snapshot snapshot = unstableSnapshot == null ? Snapshot.EMPTY : unstableSnapshot;
         boolean mustSync = !entries.isEmpty()
                 || hard.vote() != previousHardState.vote()
@@ -285,7 +285,7 @@ public final class RaftNode {
             advanceDue = true;
         }
         Ready ready = new Ready(
-                soft.equals(previousSoftState) ? null : soft,
+                machine.isIn(previousSoftState) ? null : soft,
                 changedHard,
                 List.copyOf(machine.readStates()),
                 entries,
