@@ -2,13 +2,14 @@ package dev.cairn.member.loop;
 
 import dev.cairn.member.thread.Mailbox;
 import dev.cairn.member.thread.QueueView;
+import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.Message;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,23 +121,19 @@ public final class RaftInbox {
         wake.run();
     }
 
-    /** Passes the reports about other members on. Raft loop only. */
-    int report(
-            LongConsumer onUnreachable,
-            LongConsumer onGone,
-            LongConsumer onSnapshotLost,
-            LongConsumer onSnapshotDelivered) {
-        return drain(snapshotsLost, onSnapshotLost)
-                + drain(snapshotsDelivered, onSnapshotDelivered)
-                + drain(unreachable, onUnreachable)
-                + drain(gone, onGone);
+    /** Passes the reports about other members to the core. Raft loop only. */
+    int reportTo(RaftNode raft) {
+        return drain(snapshotsLost, raft, (core, member) -> core.reportSnapshot(member, false))
+                + drain(snapshotsDelivered, raft, (core, member) -> core.reportSnapshot(member, true))
+                + drain(unreachable, raft, RaftNode::reportUnreachable)
+                + drain(gone, raft, RaftNode::reportStopped);
     }
 
-    private static int drain(Set<Long> members, LongConsumer to) {
+    private static int drain(Set<Long> members, RaftNode raft, ObjLongConsumer<RaftNode> report) {
         int work = 0;
         for (Long member : members) {
             if (members.remove(member)) {
-                to.accept(member);
+                report.accept(raft, member);
                 work++;
             }
         }

@@ -263,13 +263,7 @@ public final class RaftLoop implements Duty {
                 raft.step(message);
             }
         }
-        return work
-                + parts.inbox()
-                        .report(
-                                raft::reportUnreachable,
-                                raft::reportStopped,
-                                member -> raft.reportSnapshot(member, false),
-                                member -> raft.reportSnapshot(member, true));
+        return work + parts.inbox().reportTo(raft);
     }
 
     /** The senders repeat dropped messages. Accepting everything would only fill the memory. */
@@ -326,7 +320,9 @@ public final class RaftLoop implements Duty {
 
     /** A new role must be published first, because that is how proposers learn that a leadership has ended. */
     private boolean mayPropose() {
-        return raft.acceptsProposals() && !isBehind() && raft.softState().equals(softState);
+        SoftState now = raft.softState();
+        boolean published = now.leader() == softState.leader() && now.role() == softState.role();
+        return published && raft.acceptsProposals() && !isBehind();
     }
 
     private int proposeForwarded(long nowNanos) {
@@ -425,9 +421,19 @@ public final class RaftLoop implements Duty {
      * If that one was lost, the leader asks again after a heartbeat, with the same commit index.
      */
     private boolean onlyConfirmsCommit(Message append) {
-        return append.commit() != 0
-                && append.responses().size() == 1
-                && append.responses().get(0).equals(lastAcknowledgement);
+        Message last = lastAcknowledgement;
+        if (last == null || append.commit() == 0 || append.responses().size() != 1) {
+            return false;
+        }
+        Message response = append.responses().get(0);
+        return isAcknowledgement(response)
+                && response.to() == last.to()
+                && response.term() == last.term()
+                && response.index() == last.index();
+    }
+
+    private static boolean isAcknowledgement(Message message) {
+        return message.type() == MessageType.APP_RESP && !message.reject();
     }
 
     private static long lastIndex(Message batch) {
@@ -442,7 +448,7 @@ public final class RaftLoop implements Duty {
                 raft.step(response);
             } else {
                 toPeers.add(response);
-                if (response.type() == MessageType.APP_RESP && !response.reject()) {
+                if (isAcknowledgement(response)) {
                     lastAcknowledgement = response;
                 }
             }
