@@ -2,14 +2,22 @@ package dev.cairn.cluster.peer;
 
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.peers.PeerListener;
+import dev.cairn.telemetry.metrics.Counter;
+import dev.cairn.telemetry.metrics.Family;
 import dev.cairn.telemetry.metrics.Histogram;
 import dev.cairn.telemetry.metrics.NetworkMetrics;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Records the events of the connections between members in etcd's metrics. Thread-safe. */
 public final class PeerMeter implements PeerListener {
     private final NetworkMetrics metrics;
     private final Histogram databaseSent;
     private final String local;
+
+    // The series that count each message, by peer. Finding a series by its label costs more than decoding a message.
+    private final Map<Long, Counter> sentBytes = new ConcurrentHashMap<>();
+    private final Map<Long, Counter> receivedBytes = new ConcurrentHashMap<>();
 
     /** @param databaseSent records how long it took to send whole databases */
     public PeerMeter(NetworkMetrics metrics, Histogram databaseSent, long localId) {
@@ -31,12 +39,25 @@ public final class PeerMeter implements PeerListener {
 
     @Override
     public void sent(long id, long bytes) {
-        metrics.peerSentBytesTotal.with(MemberIdentity.hex(id)).add(bytes);
+        seriesOf(id, metrics.peerSentBytesTotal, sentBytes).add(bytes);
     }
 
     @Override
     public void received(long id, long bytes) {
-        metrics.peerReceivedBytesTotal.with(MemberIdentity.hex(id)).add(bytes);
+        seriesOf(id, metrics.peerReceivedBytesTotal, receivedBytes).add(bytes);
+    }
+
+    private static Counter seriesOf(long id, Family<Counter> family, Map<Long, Counter> known) {
+        Counter series = known.get(id);
+        if (series == null) {
+            String label = MemberIdentity.hex(id);
+            series = family.with(label);
+            // A request may name any sender. Only exported series are kept, because their number is bounded.
+            if (family.find(label) != null) {
+                known.put(id, series);
+            }
+        }
+        return series;
     }
 
     @Override
