@@ -2,11 +2,14 @@ package dev.cairn.peers;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.gotext.GoErrors;
+import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +38,10 @@ final class StreamWriter {
     /** The approximate size of a write when many messages are queued. */
     private static final int WRITE_BYTES = 256 << 10;
 
-    private static final int FIRST_BYTES = 1024;
+    // Estimates of what a message and an entry take besides the payload. The buffer grows if they are too low.
+    private static final long MESSAGE_HEAD_BYTES = 128;
+    private static final long ENTRY_HEAD_BYTES = 32;
+
     private static final int HEARTBEAT_BYTES = 64;
 
     private final StreamKind kind;
@@ -200,17 +206,17 @@ final class StreamWriter {
         /** Writes the queued messages. Called when the channel became writable, or when messages were queued. */
         void drain() {
             boolean written = false;
-            while (attached == this && channel.isWritable()) {
-                Message message = queue.poll();
-                if (message == null) {
+            while (attached == this && !queue.isEmpty() && channel.isWritable()) {
+                List<Message> batch = new ArrayList<>();
+                long bytes = takeBatch(batch);
+                if (batch.isEmpty()) {
                     break;
                 }
-                ByteBuf out = HttpChunks.begin(channel.alloc(), FIRST_BYTES);
+                ByteBuf out = HttpChunks.begin(channel.alloc(), (int) Math.min(bytes, MessageFormat.MESSAGE_BYTES_MAX));
                 try {
-                    do {
+                    for (Message message : batch) {
                         encoder.encode(message, out);
-                        message = out.readableBytes() < WRITE_BYTES ? queue.poll() : null;
-                    } while (message != null);
+                    }
                 } catch (IllegalArgumentException e) {
                     // The message exceeds the size limit, and a part of it may have been encoded, so the connection
                     // cannot be used any more.
@@ -224,6 +230,20 @@ final class StreamWriter {
             if (written) {
                 channel.flush();
             }
+        }
+
+        /** Takes the messages of one write. Returns a capacity for them, because a buffer that grows is copied. */
+        private long takeBatch(List<Message> batch) {
+            long bytes = 0;
+            Message message;
+            while (bytes < WRITE_BYTES && (message = queue.poll()) != null) {
+                batch.add(message);
+                bytes += MESSAGE_HEAD_BYTES
+                        + message.context().size()
+                        + ENTRY_HEAD_BYTES * message.entries().size()
+                        + Entry.payloadBytes(message.entries());
+            }
+            return bytes;
         }
 
         private void heartbeat() {
