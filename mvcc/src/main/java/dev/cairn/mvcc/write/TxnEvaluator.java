@@ -181,7 +181,7 @@ public final class TxnEvaluator {
         boolean oneKey = compare.getRangeEnd().isEmpty() && !compare.getKey().isEmpty();
         if (oneKey && compare.getTarget() != Compare.CompareTarget.VALUE) {
             // A guarded update needs one lookup by hash. A cursor would search five sorted tables.
-            KeyState newest = view().newest(compare.getKey());
+            KeyState newest = scope != null ? scope.newest(compare.getKey()) : view().newest(compare.getKey());
             if (newest == null || newest.revision().main() <= current) {
                 return holds(compare, newest == null || newest.tombstone() ? 0 : numberOf(compare, newest));
             }

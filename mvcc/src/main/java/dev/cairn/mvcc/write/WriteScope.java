@@ -65,6 +65,10 @@ public final class WriteScope implements AutoCloseable {
     private boolean partlyFlushed;
     private long keys;
 
+    // The last lookup since the last change. A guarded update compares a key and then writes it.
+    private @Nullable ByteString lookedUpKey;
+    private @Nullable KeyState lookedUpState;
+
     public WriteScope(
             StoreState state,
             Accounting accounting,
@@ -90,6 +94,16 @@ public final class WriteScope implements AutoCloseable {
         return view;
     }
 
+    /** See {@link ReadView#newest}. */
+    @Nullable
+    KeyState newest(ByteString key) {
+        if (!key.equals(lookedUpKey)) {
+            lookedUpState = view.newest(key);
+            lookedUpKey = key;
+        }
+        return lookedUpState;
+    }
+
     /** The revision for a response header at this point of the request. */
     long revision() {
         return changes == 0 ? base : base + 1;
@@ -97,7 +111,7 @@ public final class WriteScope implements AutoCloseable {
 
     public PutResponse put(PutRequest request) {
         ByteString key = KeyRange.copyOf(request.getKey());
-        KeyState old = view.newest(key);
+        KeyState old = newest(key);
         boolean lives = old != null && !old.tombstone();
         KeyValueCollector previous = null;
         if (request.getPrevKv() && old != null) {
@@ -220,7 +234,7 @@ public final class WriteScope implements AutoCloseable {
     }
 
     private boolean delete(ByteString key, @Nullable KeyValueCollector previous) {
-        KeyState old = view.newest(key);
+        KeyState old = newest(key);
         if (old == null || old.tombstone()) {
             return false;
         }
@@ -289,6 +303,7 @@ public final class WriteScope implements AutoCloseable {
         Version older = old != null && active.changes().mayHold(old.revision()) ? active.newest(key) : null;
         Version version = new Version(key, created, keyValue, predecessor.revision(), predecessor.tombstone(), older);
         active.add(version);
+        lookedUpKey = null;
         accounting.writes().record(key);
         changes++;
         versions.add(version);
