@@ -17,13 +17,12 @@ const pageSize = 500
 func (l *load) listAndCompact(ctx context.Context) {
 	var previous int64
 	for round := 0; time.Until(l.end) > l.listPause+time.Second && sleep(l.running, l.listPause); round++ {
-		client, began := l.servers[round%len(l.servers)].client, time.Now()
+		client := l.servers[round%len(l.servers)].client
 		revision, err := l.listByPages(ctx, client)
 		if err != nil {
 			l.fail(fmt.Errorf("list by pages: %w", err))
 			return
 		}
-		l.lists.add(time.Since(began))
 		if l.compact && round%2 == 1 {
 			err := l.call(ctx, bulkTimeout, func(ctx context.Context) error {
 				_, err := client.Compact(ctx, previous)
@@ -39,8 +38,19 @@ func (l *load) listAndCompact(ctx context.Context) {
 	}
 }
 
-// listByPages returns the revision of the list.
+// listWithoutPause lets the API servers list all pods by pages, in turn. The last list is completed after the end of
+// the load, so that all work of the members belongs to a list that is counted.
+func (l *load) listWithoutPause(ctx context.Context) {
+	for round := 0; l.running.Err() == nil; round++ {
+		if _, err := l.listByPages(ctx, l.servers[round%len(l.servers)].client); err != nil {
+			l.fail(fmt.Errorf("list by pages: %w", err))
+		}
+	}
+}
+
+// listByPages records the duration of the list, and returns its revision.
 func (l *load) listByPages(ctx context.Context, client *clientv3.Client) (int64, error) {
+	began := time.Now()
 	from, end := podPrefix, clientv3.WithRange(clientv3.GetPrefixRangeEnd(podPrefix))
 	var revision int64
 	for listed := 0; ; {
@@ -60,6 +70,7 @@ func (l *load) listByPages(ctx context.Context, client *clientv3.Client) (int64,
 			if listed < l.objects.pods {
 				return 0, fmt.Errorf("%d pods instead of %d", listed, l.objects.pods)
 			}
+			l.lists.add(time.Since(began))
 			return revision, nil
 		}
 		from = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"

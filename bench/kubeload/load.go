@@ -36,6 +36,7 @@ type figures struct {
 	ListP50     float64 `json:"list_p50,omitempty"`
 	ProgressP50 float64 `json:"progress_p50,omitempty"`
 	ProgressP99 float64 `json:"progress_p99,omitempty"`
+	Lists       int     `json:"lists"`
 	WholeLists  int64   `json:"whole_lists"`
 }
 
@@ -82,14 +83,18 @@ func runLoad(ctx context.Context, c *cluster, o options, stop <-chan struct{}) (
 	l.running = running
 
 	var group sync.WaitGroup
-	for caller := range callers {
-		group.Go(func() { l.sendUpdates(ctx, caller) })
+	if o.listsOnly {
+		group.Go(func() { l.listWithoutPause(ctx) })
+	} else {
+		for caller := range callers {
+			group.Go(func() { l.sendUpdates(ctx, caller) })
+		}
+		if o.listPause > 0 {
+			group.Go(func() { l.listAndCompact(ctx) })
+		}
 	}
 	for lister := range o.listers {
 		group.Go(func() { l.listWhole(lister) })
-	}
-	if o.listPause > 0 {
-		group.Go(func() { l.listAndCompact(ctx) })
 	}
 	if o.progress {
 		for _, server := range l.servers {
@@ -150,6 +155,7 @@ func (l *load) figures(elapsed time.Duration) figures {
 		ListP50:     l.lists.millis(0.5),
 		ProgressP50: l.progress.millis(0.5),
 		ProgressP99: l.progress.millis(0.99),
+		Lists:       l.lists.count(),
 		WholeLists:  l.wholeLists.Load(),
 	}
 }

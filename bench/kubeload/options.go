@@ -27,6 +27,7 @@ type options struct {
 	untilEOF  bool
 	mix       mix
 	listPause time.Duration
+	listsOnly bool
 	compact   bool
 	listers   int
 	progress  bool
@@ -53,6 +54,7 @@ func parseOptions(arguments []string) (options, error) {
 	f.BoolVar(&o.untilEOF, "until-eof", false, "end the load earlier if the standard input ends")
 	weights := f.String("mix", "7:2:1", "proportion of lease updates, pod updates and new events")
 	f.DurationVar(&o.listPause, "list-pause", 4*time.Second, "pause before each list by pages; 0 for no lists")
+	f.BoolVar(&o.listsOnly, "lists-only", false, "send no updates or compactions, and list by pages without a pause")
 	f.BoolVar(&o.compact, "compact", true, "after every second list, compact to the revision of the list before")
 	f.IntVar(&o.listers, "listers", 0, "callers that list all pods without pages, again and again")
 	f.BoolVar(&o.progress, "progress", false, "each API server requests the progress of its watches every 100 ms")

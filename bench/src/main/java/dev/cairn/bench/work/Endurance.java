@@ -48,7 +48,7 @@ record Endurance(Heading heading) implements Workload {
             cluster.measure(run, members, WARM_UP_SECONDS / share);
             Phase hour = cluster.measure(run, members, SECONDS / share);
             Sample sample = new Sample()
-                    .add(Phase.CPU, hour.cpuMillisPerUpdate())
+                    .add(Phase.CPU, hour.millicores())
                     .add(Figures.P99, hour.clients().get("p99"))
                     .add(Figures.P999, hour.clients().get("p999"))
                     .add(Phase.EVENT_P99, hour.clients().get("event_p99"))

@@ -18,7 +18,7 @@ import java.util.function.ToDoubleFunction;
  * @param allPauses of all members since their start; empty for etcd
  */
 record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Pause>> allPauses) {
-    static final Figure CPU = Figure.of("CPU for an update", "ms");
+    static final Figure CPU = Figure.of("CPU of all members", "millicores");
     static final Figure EVENT_P99 = Figure.of("event p99", "ms");
     static final Figure LIST = Figure.of("list of all pods by pages", "ms");
     static final Figure LONGEST_PAUSE = Figure.of("longest pause of the collector", "ms");
@@ -58,7 +58,7 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
     /** Adds the figures that every phase has, under the name of this phase. */
     Sample addTo(Sample sample, String name) {
         return sample.add(Figures.THROUGHPUT.in(name), clients.get("rate"))
-                .add(CPU.in(name), cpuMillisPerUpdate())
+                .add(CPU.in(name), millicores())
                 .add(Figures.ANONYMOUS.in(name), anonymousMebibytes())
                 .add(LONGEST_PAUSE.in(name), longestPauseMillis())
                 .add(FULL_COLLECTIONS.in(name), fullCollections())
@@ -80,9 +80,18 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
         return new Phase(clients, readings.subList(from, to + 1), allPauses);
     }
 
-    /** The CPU time of all members; valid for the whole load only. */
-    double cpuMillisPerUpdate() {
-        return cpuSeconds().stream().mapToDouble(Double::doubleValue).sum() * 1000 / clients.get("updates");
+    /**
+     * The CPU time of all members for one request. It is valid only for a whole load that has no other requests.
+     *
+     * @param count the name of the clients' figure that counts the requests
+     */
+    double cpuMillisPer(String count) {
+        return cpuMillis() / clients.get(count);
+    }
+
+    /** The mean CPU usage of all members together. */
+    double millicores() {
+        return cpuMillis() * 1000 / (last().atMillis() - first().atMillis());
     }
 
     /** The mean number of cores that the busiest member has used. */
@@ -115,6 +124,10 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
 
     private boolean contains(Pause pause) {
         return pause.endMillis() > first().atMillis() && pause.endMillis() <= last().atMillis();
+    }
+
+    private double cpuMillis() {
+        return cpuSeconds().stream().mapToDouble(Double::doubleValue).sum() * 1000;
     }
 
     private List<Double> cpuSeconds() {

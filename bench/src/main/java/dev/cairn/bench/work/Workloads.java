@@ -19,6 +19,8 @@ public final class Workloads {
 
     /** In the order of the table. */
     private static final List<Workload> HEADLINE = List.of(
+            new UpdatesAndLists(
+                    Heading.of("Kubernetes, updates and lists", Group.KUBERNETES, UpdatesAndLists.allTargets())),
             new OrdinaryLoad(Heading.of("Kubernetes, after ten minutes", Group.KUBERNETES, OrdinaryLoad.allTargets())),
             new ColdStart(Heading.of("Kubernetes, cold start", Group.KUBERNETES, ColdStart.allTargets())),
             new KubernetesLoad(Heading.of("Kubernetes", Group.KUBERNETES, KubernetesLoad.allTargets())),

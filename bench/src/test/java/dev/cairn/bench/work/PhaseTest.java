@@ -27,12 +27,14 @@ class PhaseTest {
                 new Pause(2500, 5, false),
                 new Pause(3001, 80, true));
         Phase phase = new Phase(CLIENTS, READINGS, Optional.of(pauses));
-        assertThat(phase.cpuMillisPerUpdate()).isEqualTo(4);
+        assertThat(phase.cpuMillisPer("updates")).isEqualTo(4);
+        assertThat(phase.millicores()).isEqualTo(1000);
         assertThat(phase.anonymousMebibytes()).isEqualTo(300);
         assertThat(phase.longestPauseMillis()).isEqualTo(30);
         assertThat(phase.fullCollections()).isEqualTo(1);
 
         Phase secondHalf = phase.part(1, 2);
+        assertThat(secondHalf.millicores()).isEqualTo(750);
         assertThat(secondHalf.cores()).isEqualTo(0.5);
         assertThat(secondHalf.anonymousMebibytes()).isEqualTo(200);
         assertThat(secondHalf.longestPauseMillis()).isEqualTo(5);
