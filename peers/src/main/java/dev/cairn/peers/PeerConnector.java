@@ -180,7 +180,8 @@ final class PeerConnector {
                     protected void initChannel(Channel channel) {
                         ChannelPipeline pipeline = channel.pipeline();
                         if (context != null) {
-                            SslHandler handler = context.newHandler(channel.alloc(), url.host(), url.port());
+                            SslHandler handler =
+                                    context.newHandler(channel.alloc(), url.host(), url.port(), network.handshakes());
                             handler.setHandshakeTimeoutMillis(HANDSHAKE_LIMIT.toMillis());
                             pipeline.addLast(handler, new CertificateCheck(url));
                         }

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param tls called for each new TLS connection, so that renewed certificates are used; null if such peer URLs cannot
  *     be used
  * @param names looks up the hosts of peer URLs
+ * @param handshakes computes the TLS handshakes of outgoing connections. On an event loop, those with a member that has
+ *     restarted would delay the messages of all others
  */
 public record PeerNetwork(
         EventLoopGroup loops,
@@ -29,19 +31,28 @@ public record PeerNetwork(
         Executor blocking,
         @Nullable Supplier<SslContext> tls,
         PeerRoutes routes,
-        SharedLookups names) {
-    /** With direct routes, and with lookups on the executor for blocking work. */
+        SharedLookups names,
+        Executor handshakes) {
+    /** With direct routes, and with lookups and handshakes on the executor for blocking work. */
     public PeerNetwork(
             EventLoopGroup loops,
             Class<? extends Channel> tcp,
             @Nullable Class<? extends Channel> unix,
             Executor blocking,
             @Nullable Supplier<SslContext> tls) {
-        this(loops, tcp, unix, blocking, tls, PeerRoutes.DIRECT, new SharedLookups(new SystemNames(), blocking));
+        this(
+                loops,
+                tcp,
+                unix,
+                blocking,
+                tls,
+                PeerRoutes.DIRECT,
+                new SharedLookups(new SystemNames(), blocking),
+                blocking);
     }
 
     /** Returns a copy with another executor for blocking work. */
     public PeerNetwork withBlocking(Executor other) {
-        return new PeerNetwork(loops, tcp, unix, other, tls, routes, names);
+        return new PeerNetwork(loops, tcp, unix, other, tls, routes, names, handshakes);
     }
 }

@@ -14,6 +14,9 @@ import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.testing.Ports;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
@@ -32,6 +35,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
@@ -492,6 +497,38 @@ class PeerTransportTest {
             a.transport.addPeer(B, List.of("https://127.0.0.1:" + b.port()));
             b.transport.addPeer(A, List.of("https://localhost:" + a.port()));
             awaitStreams(a, b);
+        }
+    }
+
+    /** The verification fails on the thread for handshakes, and its reason must get back to the event loop. */
+    @Test
+    void shouldRememberThatAPeersCertificateIsNotTrusted() throws Exception {
+        SslContext server;
+        try (InputStream cert = resource("cert.pem");
+                InputStream key = resource("key.pem")) {
+            server = SslContextBuilder.forServer(cert, key)
+                    .sslProvider(SslProvider.JDK)
+                    .build();
+        }
+        SslContext client =
+                SslContextBuilder.forClient().sslProvider(SslProvider.JDK).build();
+        Duration patient = Duration.ofSeconds(30);
+        PeerConfig ofB = TestMember.config(B, TestMember.CLUSTER, patient, patient, patient);
+        var loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+        Executor threads = task -> new Thread(task).start();
+        var network = new PeerNetwork(loops, NioSocketChannel.class, null, threads, () -> client);
+        var connector = new PeerConnector(network, patient, patient);
+        try (TestMember b = new TestMember(B, new TestMember.Options(ofB, null, server, null))) {
+            PeerUrl url = PeerUrl.parse("https://127.0.0.1:" + b.port());
+            await().atMost(patient).until(() -> {
+                var connected = connector.connect(loops.next(), url, pipeline -> {});
+                if (connected.await().isSuccess()) {
+                    connected.getNow().closeFuture().await();
+                }
+                return connector.failsOnCertificates(url);
+            });
+        } finally {
+            loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         }
     }
 

@@ -34,6 +34,7 @@ class QueueMetricsTest {
             "etcd-check",
             "etcd-decode",
             "etcd-tls",
+            "etcd-dial",
             "etcd-names");
 
     private static final List<String> WEIGHED = List.of(

@@ -73,7 +73,8 @@ public final class PeerLinks implements AutoCloseable {
                 fileThreads,
                 tls::nettyContext,
                 routes,
-                loops.names());
+                loops.names(),
+                loops.dials());
         this.client = new PeerClient(network.withBlocking(requestThreads));
         this.queries = new PeerQueries(client);
         this.repairs = new PeerRepairs(client);

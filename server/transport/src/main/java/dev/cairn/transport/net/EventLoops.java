@@ -59,6 +59,7 @@ public final class EventLoops implements AutoCloseable {
     private final EventLoopGroup peers;
     private final boolean epoll;
     private final ExecutorService handshakes;
+    private final ExecutorService dials;
     private final ExecutorService lookups;
     private final SharedLookups names;
     private final ExecutorService decoding;
@@ -71,6 +72,7 @@ public final class EventLoops implements AutoCloseable {
         this.epoll = epoll;
         this.handshakes = threads.newPool(
                 "etcd-tls", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), HANDSHAKE_TASKS_MAX);
+        this.dials = threads.newPool("etcd-dial", 1, HANDSHAKE_TASKS_MAX);
         this.lookupThreads = new ThreadOwner();
         this.lookups = lookupThreads.newPool("etcd-names", LOOKUP_THREADS, LOOKUPS_MAX);
         this.names = new SharedLookups(new SystemNames(), lookups);
@@ -85,6 +87,7 @@ public final class EventLoops implements AutoCloseable {
         this.peers = all.peers;
         this.epoll = all.epoll;
         this.handshakes = all.handshakes;
+        this.dials = all.dials;
         this.lookupThreads = all.lookupThreads;
         this.lookups = all.lookups;
         this.names = all.names;
@@ -99,7 +102,7 @@ public final class EventLoops implements AutoCloseable {
 
     /** The thread pools besides the event loops, by name. */
     public Map<String, ExecutorService> pools() {
-        return Map.of("etcd-tls", handshakes, "etcd-names", lookups, "etcd-decode", decoding);
+        return Map.of("etcd-tls", handshakes, "etcd-dial", dials, "etcd-names", lookups, "etcd-decode", decoding);
     }
 
     public static EventLoops open() {
@@ -193,9 +196,17 @@ public final class EventLoops implements AutoCloseable {
         return epoll ? EpollDomainSocketChannel.class : NioDomainSocketChannel.class;
     }
 
-    /** Runs the computations of TLS handshakes. Rejects tasks when its queue is full. */
+    /** Runs the computations of incoming TLS handshakes. Rejects tasks when its queue is full. */
     Executor handshakes() {
         return handshakes;
+    }
+
+    /**
+     * Runs the computations of outgoing TLS handshakes, which would time out behind those of a crowd of clients.
+     * Rejects tasks when its queue is full.
+     */
+    public Executor dials() {
+        return dials;
     }
 
     /** Runs blocking name lookups. Rejects tasks when its queue is full. */
@@ -230,6 +241,7 @@ public final class EventLoops implements AutoCloseable {
     @Override
     public void close() {
         handshakes.shutdownNow();
+        dials.shutdownNow();
         lookups.shutdownNow();
         decoding.shutdownNow();
         var ofPeers = peers.shutdownGracefully(0, 1, TimeUnit.SECONDS);
