@@ -236,7 +236,7 @@ public final class GrpcProxyCommand implements Subcommand {
         CompletableFuture<ClientPort.Content> content = new CompletableFuture<>();
         ClientPort port;
         try {
-            port = ClientPort.bind(config, MemoryPlan.ofHeap(config.heapBytes()), loops, content::join);
+            port = ClientPort.bind(config, memory, loops, content::join);
         } catch (TlsException e) {
             log.atError()
                     .addMarker(Logs.FATAL)

@@ -103,7 +103,7 @@ class GrpcProxyTest {
                 loops,
                 memory);
         opened.push(proxy);
-        ClientPort port = ClientPort.bind(((Outcome.Start) outcome).config(), MemoryPlan.ofHeap(1 << 30), loops, () -> proxy.content(pages -> {}));
+        ClientPort port = ClientPort.bind(((Outcome.Start) outcome).config(), memory, loops, () -> proxy.content(pages -> {}));
         opened.push(() -> port.stop(Duration.ZERO));
         port.serve();
         InetSocketAddress address = (InetSocketAddress) port.addresses().get(0);
