@@ -1,6 +1,5 @@
 package dev.cairn.proxy;
 
-import dev.cairn.memory.MemoryPlan;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.LogSettings;
 import dev.cairn.config.ProxyVariables;

@@ -1,6 +1,5 @@
 package dev.cairn.proxy.rpc;
 
-import dev.cairn.memory.MemoryPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -103,7 +102,8 @@ class GrpcProxyTest {
                 loops,
                 memory);
         opened.push(proxy);
-        ClientPort port = ClientPort.bind(((Outcome.Start) outcome).config(), memory, loops, () -> proxy.content(pages -> {}));
+        ClientPort port =
+                ClientPort.bind(((Outcome.Start) outcome).config(), memory, loops, () -> proxy.content(pages -> {}));
         opened.push(() -> port.stop(Duration.ZERO));
         port.serve();
         InetSocketAddress address = (InetSocketAddress) port.addresses().get(0);
