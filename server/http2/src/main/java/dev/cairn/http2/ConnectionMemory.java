@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What one connection holds of its {@link PortMemory}. While others lack room, it closes a connection that holds long
- * requests and makes no progress. Confined to the connection's event loop, except where a method says otherwise.
+ * requests and stalls or trickles. Confined to the connection's event loop, except where a method says otherwise.
  */
 public final class ConnectionMemory {
     /** Call attribute: the memory of the connection on which the call arrived. */
@@ -34,6 +34,15 @@ public final class ConnectionMemory {
 
     /** Less traffic between two checks is no progress. One full TCP segment is more. */
     static final int PROGRESS_BYTES = 512;
+
+    /** The rate of a sender is measured over this many checks, during all of which another one has waited for room. */
+    static final int RATE_CHECKS = 10;
+
+    /** A sender trickles if its rate would not fill its reservations within this many checks. */
+    private static final int COMPLETION_CHECKS = 60;
+
+    /** This much traffic between two checks is no trickle, however much a burst on a slow link has reserved. */
+    static final int SUFFICIENT_BYTES = 32 << 10;
 
     private final PortMemory port;
     private final @Nullable SocketAddress client;
@@ -59,6 +68,8 @@ public final class ConnectionMemory {
 
     private long trafficBytes;
     private int idleChecks;
+    private long ratedBytes;
+    private int ratedChecks;
     private boolean checkScheduled;
     private boolean closed;
 
@@ -198,15 +209,37 @@ public final class ConnectionMemory {
                 arrivingBytes > FairShares.LIGHT_BYTES || ticketed.stream().anyMatch(Reservation::awaitsClient);
         if (closed || (!owes && receiving.grantedBytes() + decoding.grantedBytes() == 0)) {
             idleChecks = 0;
+            restartRate();
             return;
         }
         idleChecks = trafficBytes >= PROGRESS_BYTES ? 0 : idleChecks + 1;
+        boolean trickles = checkRate(owes);
         trafficBytes = 0;
-        if (port.lacksRoomForRequests() && idleChecks > (owes ? SENDER_CHECKS : HOLDER_CHECKS)) {
+        if (trickles || (port.lacksRoomForRequests() && idleChecks > (owes ? SENDER_CHECKS : HOLDER_CHECKS))) {
             evict();
         } else {
             scheduleCheck();
         }
+    }
+
+    /** Returns whether the client keeps others waiting with reservations that it fills too slowly. */
+    private boolean checkRate(boolean owes) {
+        if (!owes || !port.receiving.recheck()) {
+            restartRate();
+            return false;
+        }
+        ratedBytes += trafficBytes;
+        if (++ratedChecks < RATE_CHECKS) {
+            return false;
+        }
+        long bytesPerCheck = ratedBytes / RATE_CHECKS;
+        restartRate();
+        return bytesPerCheck < Math.min(SUFFICIENT_BYTES, receiving.grantedBytes() / COMPLETION_CHECKS);
+    }
+
+    private void restartRate() {
+        ratedBytes = 0;
+        ratedChecks = 0;
     }
 
     // Responses

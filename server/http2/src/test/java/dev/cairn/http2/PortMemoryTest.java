@@ -89,7 +89,7 @@ class PortMemoryTest {
         assertThat(closed).isEmpty();
 
         Reservation waiting = ask(open("waiting"), 2 * LONG);
-        pass(100, trickle);
+        pass(1, trickle);
         assertThat(closed).containsExactly("stalled");
         stalled.close();
         assertThat(waiting.isWaiting()).isFalse();
@@ -97,6 +97,29 @@ class PortMemoryTest {
         ask(open("next"), 2 * LONG);
         pass(ConnectionMemory.SENDER_CHECKS, trickle);
         assertThat(closed).containsExactly("stalled");
+    }
+
+    @Test
+    void shouldCloseATricklingSenderThatKeepsAnotherWaiting() {
+        ConnectionMemory slow = open("slow");
+        ConnectionMemory trickling = open("trickling");
+        ask(slow, 2 * LONG);
+        ask(trickling, 2 * LONG);
+        Runnable send = () -> {
+            slow.onTraffic(ConnectionMemory.SUFFICIENT_BYTES);
+            trickling.onTraffic(ConnectionMemory.PROGRESS_BYTES);
+        };
+        pass(100, send);
+        Reservation waiting = ask(open("waiting"), 2 * LONG);
+        pass(ConnectionMemory.RATE_CHECKS - 1, send);
+        assertThat(closed).isEmpty();
+
+        pass(1, send);
+        assertThat(closed).containsExactly("trickling");
+        pass(100, send);
+        assertThat(closed).containsExactly("trickling");
+        trickling.close();
+        assertThat(waiting.isWaiting()).isFalse();
     }
 
     @Test
