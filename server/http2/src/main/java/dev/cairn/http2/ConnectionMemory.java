@@ -262,8 +262,11 @@ public final class ConnectionMemory {
     /** Counts a response that begins to wait. Returns false if it must be dropped instead. */
     boolean holdResponse(long bytes, boolean single) {
         if (!responses.tryTake(bytes, Math.max(responding.grantedBytes(), single ? 0 : singleResponseBytes))) {
-            report(OverloadListener.Loss.RESPONSES);
-            return false;
+            if (!port.hasSpareRoomForResponse()) {
+                report(OverloadListener.Loss.RESPONSES);
+                return false;
+            }
+            responses.add(bytes);
         }
         countSingle(bytes, single);
         return true;

@@ -69,6 +69,11 @@ final class FairShares {
         return shares.size();
     }
 
+    /** What the connections hold, without the other users of the account. This visits every connection. */
+    long heldBytes() {
+        return shares.stream().mapToLong(Share::bytes).sum();
+    }
+
     private long room() {
         return account.room() + admittedBytes.getAsLong();
     }
@@ -148,7 +153,8 @@ final class FairShares {
             account.release(Math.max(0, held.getAndSet(CLOSED)));
         }
 
-        private void add(long bytes) {
+        /** Counts bytes for which the caller has found room. */
+        void add(long bytes) {
             if (bytes != 0
                     && held.getAndAccumulate(bytes, (was, more) -> was == CLOSED ? CLOSED : was + more) != CLOSED) {
                 account.take(bytes);

@@ -111,6 +111,14 @@ public final class PortMemory {
         return responding.recheck() || FairShares.Level.BULK.room(responses.account) < moreBytes;
     }
 
+    /**
+     * Whether a response may wait although its account is full. Responses with permits and those that are being built
+     * have bounds of their own, and must not displace one that cannot be built again, such as that of a write.
+     */
+    boolean hasSpareRoomForResponse() {
+        return responses.heldBytes() - responding.grantedBytes() < FairShares.Level.BULK.of(responses.account.reserve());
+    }
+
     void report(OverloadListener.Loss loss, @Nullable SocketAddress client, long connectionBytes) {
         long now = System.nanoTime();
         Long last = loggedNanos.get(loss);

@@ -2,6 +2,7 @@ package dev.cairn.http2;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import java.util.ArrayDeque;
@@ -46,6 +47,17 @@ class PortMemoryTest {
                 checks.remove().run();
             }
         }
+    }
+
+    @Test
+    void shouldHoldSomeResponsesWhileListsThatAreBeingBuiltFillTheAccount() {
+        MemoryAccount account = plan.account(MemoryUse.RESPONSES);
+        account.take(account.room());
+        ConnectionMemory writer = open("writer");
+        assertThat(writer.holdResponse(account.reserve() / 4, true)).isTrue();
+        assertThat(writer.holdResponse(account.reserve() / 2, true)).isTrue();
+        assertThat(writer.holdResponse(LONG, true)).isFalse();
+        assertThat(closed).isEmpty();
     }
 
     @Test
