@@ -71,7 +71,8 @@ public record LoopLimits(
         MemoryPlan plan = MemoryPlan.ofHeap(heapBytes);
         long queueBytesMax = MemoryCap.LOG_QUEUE.of(heapBytes);
         // The ports may overdraw their account to complete a request, and a proposal is longer than its request.
-        long admittedBytes = plan.account(MemoryUse.REQUESTS).limit() + 3 * MemoryCap.REQUEST.of(heapBytes);
+        long requestBytes = plan.account(MemoryUse.REQUESTS).limit();
+        long admittedBytes = requestBytes + Math.min(requestBytes, 3 * MemoryCap.REQUEST.of(heapBytes));
         return new LoopLimits(
                 /* proposalsMax= */ 10_000,
                 /* proposalBytesMax= */ admittedBytes,
