@@ -53,14 +53,24 @@ public final class ResponseShare implements AutoCloseable {
             return;
         }
         long needed = responseBytes.get() + more;
+        boolean small = needed <= SMALL_BYTES;
+        // Bytes that do not fit must not be counted even briefly: a port that sees them would drop other responses.
+        if (needed > account.limit() || (!small && lacksRoomFor(more))) {
+            throw KvException.responseTooLarge(needed);
+        }
         account.take(more);
-        if (needed > account.limit()
-                || needed > SMALL_BYTES && account.isOverdrawn() && account.room() < -overdraftBytes) {
+        if (!small && lacksRoomFor(0)) {
+            // Another thread has taken the same room.
             account.release(more);
             throw KvException.responseTooLarge(needed);
         }
         responseBytes.addAndGet(more);
         bytes += more;
+    }
+
+    private boolean lacksRoomFor(long more) {
+        long wanted = account.used() + more;
+        return wanted > account.reserve() && wanted > account.capacity() + overdraftBytes;
     }
 
     /** Returns all bytes of this share. Idempotent. */
