@@ -2,6 +2,7 @@ package dev.cairn.rpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import dev.cairn.http2.HeldBytes;
 import dev.cairn.lease.Lessor;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KvException;
@@ -89,7 +90,23 @@ final class EncodedLeaseList implements EncodedResponse {
         }
     }
 
+    /** The port counts only the part that is being sent, because the share counts the IDs. */
+    private static final class PartStream extends ConcatenatedStream implements HeldBytes {
+        private final int heldBytes;
+
+        PartStream(Parts parts, int size, Runnable onClose) {
+            super(parts, size, onClose);
+            int longestId = CodedOutputStream.computeInt64Size(LeaseStatus.ID_FIELD_NUMBER, -1);
+            heldBytes = Math.min(size, IDS_PER_PART * (PREFIX_BYTES + longestId));
+        }
+
+        @Override
+        public int heldBytes() {
+            return heldBytes;
+        }
+    }
+
     private InputStream stream() {
-        return new ConcatenatedStream(new Parts(), Math.toIntExact(encodedSize()), this::close);
+        return new PartStream(new Parts(), Math.toIntExact(encodedSize()), this::close);
     }
 }

@@ -9,6 +9,7 @@ import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
+import dev.cairn.http2.HeldBytes;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
@@ -361,6 +362,21 @@ class ServicesTest {
                 () -> 1,
                 readers,
                 responses);
+    }
+
+    @Test
+    void shouldCountAListOfLeasesOnce() throws Exception {
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        for (int i = 0; i < 3000; i++) {
+            lessor.grant(Long.MAX_VALUE - i, 60, System.nanoTime());
+        }
+        EncodedLeaseList list = EncodedLeaseList.of(headers.current(), lessor, store.responseMemory());
+
+        try (var stream = EncodedLeaseList.METHOD.streamResponse(list)) {
+            assertThat(store.responseMemory().used()).isEqualTo(3000L * Long.BYTES);
+            assertThat(((HeldBytes) stream).heldBytes()).as("one part").isEqualTo(13_000);
+        }
+        assertThat(store.responseMemory().used()).isZero();
     }
 
     @Test
