@@ -364,14 +364,16 @@ public final class WatchStream {
     }
 
     private void drain(boolean asScheduled) {
-        if (backlog.drainBegins(asScheduled) && output.isReady()) {
-            unpark();
-        }
+        boolean resumes = backlog.drainBegins(asScheduled);
         notifyIdleWatchers();
         for (int sent = 0; !closed; sent++) {
             if (!output.isReady()) {
                 backlog.block();
                 return;
+            }
+            // Other threads can change the readiness, so one look at it decides between blocking and resuming.
+            if (resumes && sent == 0) {
+                unpark();
             }
             if (sent == limits.responsesPerDrainMax()) {
                 backlog.drainLater();

@@ -17,13 +17,16 @@ final class ManualOutput implements WatchOutput {
     /** How many more responses the transport takes before it is not ready. */
     private int window = Integer.MAX_VALUE;
 
+    private boolean unreadyOnce;
     private boolean reportedUnready;
     private @Nullable Failure failure;
 
     @Override
     public boolean isReady() {
-        reportedUnready |= window == 0;
-        return window > 0;
+        boolean ready = window > 0 && !unreadyOnce;
+        unreadyOnce = false;
+        reportedUnready |= !ready;
+        return ready;
     }
 
     @Override
@@ -78,6 +81,11 @@ final class ManualOutput implements WatchOutput {
             reportedUnready = false;
         }
         return report;
+    }
+
+    /** Makes the next check fail, as if another connection held the port's memory for a moment. */
+    void beUnreadyOnce() {
+        unreadyOnce = true;
     }
 
     boolean runTask() {

@@ -137,6 +137,26 @@ class SlowConsumerTest {
     }
 
     @Test
+    void shouldResumeAWatcherIfTheTransportBecomesReadyDuringADrain() {
+        ManualOutput output = new ManualOutput();
+        output.setWindow(1);
+        WatchStream stream = hub.open(output);
+        stream.onRequest(watch("key", false));
+        hub.eventMemory().take(2 * HUB_BUDGET);
+        write(List.of(Change.put("key", "value")));
+        hub.eventMemory().release(2 * HUB_BUDGET);
+        assertThat(hub.slowWatchers()).isOne();
+
+        output.setWindow(Integer.MAX_VALUE);
+        output.beUnreadyOnce();
+        stream.onReady();
+        stream.onReady();
+        runUntilIdle(hub, output);
+
+        assertThat(output.take()).flatMap(WatchResponse::getEventsList).hasSize(1);
+    }
+
+    @Test
     void shouldHoldNoLargeEventForEachBlockedStreamAndSendThemLater() {
         int valueBytes = 200_000;
         Map<ManualOutput, WatchStream> streams = new LinkedHashMap<>();
