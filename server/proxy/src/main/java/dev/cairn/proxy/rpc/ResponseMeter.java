@@ -109,8 +109,13 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
         private volatile Verdict verdict = Verdict.RECEIVE;
 
         MeteredCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-            ownsTicket = TICKET.get() == null || !method.getType().serverSendsOneMessage();
-            ticket = ownsTicket ? turns.newTicket() : TICKET.get();
+            if (method.getType().serverSendsOneMessage()) {
+                ownsTicket = TICKET.get() == null;
+                ticket = ownsTicket ? turns.newTicket() : TICKET.get();
+            } else {
+                ownsTicket = true;
+                ticket = turns.newStreamTicket();
+            }
             call = next.newCall(method, options.withStreamTracerFactory(new ClientStreamTracer.Factory() {
                 @Override
                 public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Above a third, reads without the turn are abandoned. So they cannot keep the waiting ones from their turns.
  *   <li>Up to half, the next turn begins. Above that, the port drops the responses of clients that do not read.
- *   <li>A response of more than half of the limit is refused.
+ *   <li>A response of more than half of the limit is refused, unless it belongs to a stream.
  *   <li>A response that cannot be repeated, such as that of a write, is refused only if the others fill the limit.
  * </ul>
  */
@@ -63,7 +63,15 @@ final class ResponseTurns {
     }
 
     Ticket newTicket() {
-        return new Ticket();
+        return new Ticket(account.limit() / 2);
+    }
+
+    /**
+     * The members' limit for requests bounds the messages of a stream. They are not refused for their length, because a
+     * watch would request the same message again for ever.
+     */
+    Ticket newStreamTicket() {
+        return new Ticket(Long.MAX_VALUE);
     }
 
     @GuardedBy("lock")
@@ -96,6 +104,8 @@ final class ResponseTurns {
 
     /** The memory of the newest response of one call. */
     final class Ticket {
+        private final long bytesMax;
+
         /** Most calls have short responses, and never take the lock. */
         private volatile boolean used;
 
@@ -107,6 +117,10 @@ final class ResponseTurns {
         /** The part of the bytes that is counted in the account. The port counts a response once it is complete. */
         @GuardedBy("lock")
         private long arrivingBytes;
+
+        private Ticket(long bytesMax) {
+            this.bytesMax = bytesMax;
+        }
 
         /** Counts more bytes of the response. Unless the verdict is RECEIVE, the ticket then holds nothing. */
         Verdict add(long more, boolean repeatable) {
@@ -125,7 +139,7 @@ final class ResponseTurns {
 
         @GuardedBy("lock")
         private Verdict verdict(boolean repeatable) {
-            if (ended || bytes > account.limit() / 2) {
+            if (ended || bytes > bytesMax) {
                 return Verdict.REFUSE;
             }
             if (!repeatable) {

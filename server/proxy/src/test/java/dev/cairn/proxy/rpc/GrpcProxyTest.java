@@ -419,6 +419,22 @@ class GrpcProxyTest {
     }
 
     @Test
+    void shouldDeliverAnEventWhoseMessageIsLongerThanAListMayBe() throws Exception {
+        start(false);
+        Client client = new Client().watch(0);
+        FakeMember.Watch watch = member().nextWatch();
+        watch.created(10);
+        assertThat(client.next().getCreated()).isTrue();
+        byte[] previous = new byte[(int) (memory.account(MemoryUse.RESPONSES).limit() / 2)];
+        WatchResponse.Builder response = event(11).toBuilder();
+        response.getEventsBuilder(0).getPrevKvBuilder().setValue(ByteString.copyFrom(previous));
+
+        watch.answers().onNext(response.build());
+
+        assertThat(client.next().getEventsCount()).isOne();
+    }
+
+    @Test
     void shouldRefuseAWatcherWithoutRoomAndServeTheOthers() throws Exception {
         start(false);
         MemoryAccount watchers = memory.account(MemoryUse.WATCHERS);
