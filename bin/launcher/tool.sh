@@ -6,25 +6,27 @@
 TOOL_BASE=56 TOOL_HEAP_MIN=16
 
 # Lowers "room" to what a tool may take of a group. The arguments are its directory, and the files of limit and usage.
+# Fails if the group contains no member.
 measure_group() {
     { read -r limit <"$1/$2" && read -r used <"$1/$3"; } 2>/dev/null && [ -r "$1/memory.stat" ] || return 0
-    # Without a limit, version 2 of control groups says "max", and version 1 has a number of 19 digits.
-    [ "$limit" != max ] && [ "${#limit}" -lt 19 ] || return 0
-    # The kernel takes its caches back before it kills a process. Files in a tmpfs are not among these.
     while read -r kind bytes; do
         case $2:$kind in
+            # The processes of the group use less than any member does.
+            *:total_rss | memory.max:anon) [ "$((bytes / 1048576))" -ge 32 ] || return 1 ;;
+            # The kernel takes its caches back before it kills a process. Files in a tmpfs are not among these.
             *:total_*active_file | memory.max:*active_file | *:slab_reclaimable) used=$((used - bytes)) ;;
         esac
     done <"$1/memory.stat"
+    # Without a limit, version 2 of control groups says "max", and version 1 has a number of 19 digits.
+    [ "$limit" != max ] && [ "${#limit}" -lt 19 ] || return 0
     limit=$((limit / 1048576)) used=$((used / 1048576))
-    # A group that uses so little contains no member.
-    [ "$used" -ge 32 ] || return 0
     # An eighth of the limit is left for the member to grow.
     left=$((limit - used - (limit > 2048 ? 256 : limit / 8)))
     [ -n "$room" ] && [ "$room" -le "$left" ] || room=$left usage="$used of $limit MiB"
 }
 
-# Sets "room" and "usage" for the tightest of the groups that contain this process. Without one, "room" is empty.
+# Sets "room" and "usage" for the tightest of the groups that contain this process. "room" is empty if none has a
+# limit, or if the tool has a group of its own, however full the groups around that are.
 find_room() {
     room=''
     [ -r /proc/self/cgroup ] || return 0
@@ -37,7 +39,7 @@ find_room() {
         group=${group%/}/
         while [ "$group" != "${group%/*}" ]; do
             group=${group%/*}
-            measure_group "$1$group" "$2" "$3"
+            measure_group "$1$group" "$2" "$3" || break
         done
     done </proc/self/cgroup
 }

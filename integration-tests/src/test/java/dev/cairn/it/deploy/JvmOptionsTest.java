@@ -166,16 +166,19 @@ class JvmOptionsTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void shouldFitAToolIntoWhatTheMemberLeavesFree(int version) throws IOException {
-        Command.Result beside = printToolInPod(version, 216);
+        Command.Result beside = printToolInPod(version, 216, 0);
         assertThat(mebibytes(beside, "MaxHeapSize")).isEqualTo(88);
         assertThat(mebibytes(beside, "InitialHeapSize")).isEqualTo(16);
         assertThat(flag(beside, "TieredStopAtLevel")).isEqualTo("1");
 
-        assertThat(mebibytes(printToolInPod(version, 4), "MaxHeapSize"))
+        assertThat(mebibytes(printToolInPod(version, 4, 0), "MaxHeapSize"))
                 .as("without a member")
                 .isEqualTo(256);
+        assertThat(mebibytes(printToolInPod(version, 4, 396), "MaxHeapSize"))
+                .as("alone with a snapshot in a tmpfs")
+                .isEqualTo(256);
 
-        Command.Result refused = printToolInPod(version, 400);
+        Command.Result refused = printToolInPod(version, 300, 100);
         assertThat(refused.exit()).isEqualTo(1);
         assertThat(refused.out()).isEmpty();
         assertThat(refused.err()).contains("uses 400 of 512 MiB", "a container of its own");
@@ -185,17 +188,18 @@ class JvmOptionsTest {
      * Runs etcdutl with a member's heap options. In a private mount namespace, files stand for a control group of 512
      * MiB, of which the page cache fills all that is not used.
      */
-    private Command.Result printToolInPod(int version, long usedMebibytes) throws IOException {
+    private Command.Result printToolInPod(int version, long processMebibytes, long tmpfsMebibytes) throws IOException {
         assumeTrue(Command.run(List.of("sh", "-c", "unshare -m true"), LIMIT).exit() == 0, "Skipped: needs root");
         boolean v1 = version == 1;
         long limit = 512 << 20;
-        long halfOfCache = (limit - (usedMebibytes << 20)) / 2;
+        long halfOfCache = (limit - ((processMebibytes + tmpfsMebibytes) << 20)) / 2;
         Path group = Files.createDirectories(directory.resolve(v1 ? "groups/memory/pod" : "groups"));
         Files.writeString(directory.resolve("own"), v1 ? "4:memory:/pod/container\n" : "0::/\n");
         Files.writeString(group.resolve(v1 ? "memory.limit_in_bytes" : "memory.max"), limit + "\n");
         Files.writeString(group.resolve(v1 ? "memory.usage_in_bytes" : "memory.current"), limit + "\n");
         String cache = "active_file " + halfOfCache + "\ninactive_file " + halfOfCache + "\n";
-        Files.writeString(group.resolve("memory.stat"), v1 ? cache + cache.replaceAll("(?m)^", "total_") : cache);
+        String stat = (v1 ? "rss " : "anon ") + (processMebibytes << 20) + "\n" + cache;
+        Files.writeString(group.resolve("memory.stat"), v1 ? stat + stat.replaceAll("(?m)^", "total_") : stat);
         String script =
                 "mount --bind groups /sys/fs/cgroup && mount --bind own /proc/$$/cgroup && exec \"$0\"utl version";
         String options = "-Xms256m -Xmx256m -XX:-UseContainerSupport -XX:+PrintFlagsFinal --dry-run";
