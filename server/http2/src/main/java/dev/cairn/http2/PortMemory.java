@@ -116,7 +116,8 @@ public final class PortMemory {
      * have bounds of their own, and must not displace one that cannot be built again, such as that of a write.
      */
     boolean hasSpareRoomForResponse() {
-        return responses.heldBytes() - responding.grantedBytes() < FairShares.Level.BULK.of(responses.account.reserve());
+        return responses.heldBytes() - responding.grantedBytes()
+                < FairShares.Level.BULK.of(responses.account.reserve());
     }
 
     void report(OverloadListener.Loss loss, @Nullable SocketAddress client, long connectionBytes) {

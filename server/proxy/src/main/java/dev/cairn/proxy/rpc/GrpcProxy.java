@@ -6,6 +6,7 @@ import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
 import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
@@ -140,7 +141,10 @@ public final class GrpcProxy implements AutoCloseable {
                         loops.tcpClient(),
                         loops.unixClient(),
                         loops.lookups(),
-                        settings.members().tls()::forHttp)),
+                        settings.members().tls()::forHttp,
+                        PeerRoutes.DIRECT,
+                        loops.names(),
+                        loops.dials())),
                 () -> metrics.scrape(scrapes),
                 endpoints.get((int) Math.floorMod(System.nanoTime(), (long) endpoints.size())));
         leader.open();
