@@ -47,6 +47,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,8 +65,11 @@ class ErrorsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String ABSENT_URL = "http://127.0.0.1:9";
     private static final String SECOND_URL = "http://127.0.0.1:10";
-    /** Together they exceed the 192 MiB of large requests that may be queued at most. */
+    /** Together they exceed what one connection may have in flight, even with the largest default heap. */
     private static final int LARGE_REQUESTS = 160;
+
+    /** Far more than the 256 membership changes that may wait. */
+    private static final int CHANGES = 1500;
 
     private static final int LARGE_BYTES = 1_400_000;
     private static final int SIGTERM_EXIT = 143;
@@ -275,34 +280,43 @@ class ErrorsTest {
         });
     }
 
-    /** etcd would keep the requests in memory instead; the limit is ours, the error is etcd's. */
+    /** Flow control holds back large puts. The limit of membership changes is ours, and its error is etcd's. */
     @Test
     void shouldRefuseWhatDoesNotFitIntoItsQueue() throws Exception {
-        run(
-                Programs.ours(),
-                "ours",
-                (server, client, told) -> {
-                    loseQuorum(client);
-                    KVGrpc.KVFutureStub kv = client.stub(KVGrpc::newFutureStub);
-                    List<ListenableFuture<?>> puts = new ArrayList<>();
-                    ByteString large = ByteString.copyFrom(new byte[LARGE_BYTES]);
-                    for (int i = 0; i < LARGE_REQUESTS; i++) {
-                        puts.add(kv.put(put().toBuilder().setValue(large).build()));
-                    }
-                    Set<String> outcomes = new TreeSet<>();
-                    for (ListenableFuture<?> put : puts) {
-                        outcomes.add(outcome(put::get));
-                    }
-                    assertThat(outcomes)
-                            .containsExactly(
-                                    "DEADLINE_EXCEEDED: context deadline exceeded",
-                                    "UNKNOWN: etcdserver: too many requests");
-                    assertThat(outcome(
-                                    () -> client.stub(KVGrpc::newBlockingStub).put(put())))
-                            .as("there is room again")
-                            .isEqualTo("DEADLINE_EXCEEDED: context deadline exceeded");
-                },
-                QUICK);
+        String timeout = "UNAVAILABLE: etcdserver: request timed out";
+        Script script = (server, client, told) -> {
+            long member = client.stub(MaintenanceGrpc::newBlockingStub)
+                    .status(StatusRequest.getDefaultInstance())
+                    .getHeader()
+                    .getMemberId();
+            loseQuorum(client);
+            PutRequest large = put().toBuilder()
+                    .setValue(ByteString.copyFrom(new byte[LARGE_BYTES]))
+                    .build();
+            assertThat(outcomesOfBurst(
+                            LARGE_REQUESTS,
+                            () -> client.stub(KVGrpc::newFutureStub).put(large)))
+                    .containsExactly("DEADLINE_EXCEEDED: context deadline exceeded");
+
+            MemberUpdateRequest update = MemberUpdateRequest.newBuilder()
+                    .setID(member)
+                    .addPeerURLs(SECOND_URL)
+                    .build();
+            Supplier<ListenableFuture<?>> change =
+                    () -> client.stub(ClusterGrpc::newFutureStub).memberUpdate(update);
+            assertThat(outcomesOfBurst(CHANGES, change))
+                    .containsExactly(timeout, "UNKNOWN: etcdserver: too many requests");
+            assertThat(outcomesOfBurst(1, change)).as("there is room again").containsExactly(timeout);
+        };
+        run(Programs.ours(), "ours", script, QUICK);
+    }
+
+    private static Set<String> outcomesOfBurst(int count, Supplier<ListenableFuture<?>> call) throws Exception {
+        Set<String> outcomes = new TreeSet<>();
+        for (ListenableFuture<?> started : Stream.generate(call).limit(count).toList()) {
+            outcomes.add(outcome(started::get));
+        }
+        return outcomes;
     }
 
     /** Adds a voter that never starts, so that the quorum is lost. */
