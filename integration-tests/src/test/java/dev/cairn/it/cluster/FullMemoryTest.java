@@ -181,6 +181,20 @@ class FullMemoryTest {
         }
     }
 
+    private static String readToEnd(Socket socket, ServerProcess server) {
+        ByteArrayOutputStream received = new ByteArrayOutputStream();
+        try {
+            socket.getInputStream().transferTo(received);
+        } catch (IOException e) {
+            String state = server.isRunning() ? "runs" : "has ended";
+            throw new AssertionError(
+                    "The connection failed after " + received.size() + " bytes. The server " + state + ".\n"
+                            + server.logTail(),
+                    e);
+        }
+        return received.toString(US_ASCII);
+    }
+
     private static void assertServes(ServerProcess server, Client client) {
         assertThat(server.log()).doesNotContain("OutOfMemoryError");
         client.put("after", "v", 0);
@@ -267,7 +281,7 @@ class FullMemoryTest {
             }
             assertServes(server, client);
             for (Socket socket : sockets) {
-                String responses = new String(socket.getInputStream().readAllBytes(), US_ASCII);
+                String responses = readToEnd(socket, server);
                 assertThat(Pattern.compile("HTTP/1.1 200")
                                 .matcher(responses)
                                 .results()
