@@ -29,13 +29,18 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
         this.memory = memory;
     }
 
+    /** Netty also reports a socket as full when its output is shut down, with {@code Long.MAX_VALUE} unsent bytes. */
+    private static boolean isFull(Channel channel) {
+        return !channel.isWritable() && channel.isActive() && channel.bytesBeforeWritable() != Long.MAX_VALUE;
+    }
+
     /**
      * Whether the socket is full only because its link is slow. The kernel reports room in large steps, which can be
      * many seconds apart. But it sends no data to a client that does not read, and a dead one acknowledges nothing.
      * Only the native transport can tell.
      */
     static boolean isDraining(Channel channel) {
-        if (channel.isWritable() || !channel.isActive() || !(channel instanceof EpollSocketChannel socket)) {
+        if (!isFull(channel) || !(channel instanceof EpollSocketChannel socket)) {
             return false;
         }
         EpollTcpInfo tcp = socket.tcpInfo();
@@ -46,7 +51,8 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         forget();
-        if (!ctx.channel().isWritable() && ctx.channel().isActive() && timer == null) {
+        boolean full = isFull(ctx.channel());
+        if (full && timer == null) {
             scheduleStallCheck(ctx);
         }
         ctx.fireChannelWritabilityChanged();
@@ -73,7 +79,7 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
     private void checkStall(ChannelHandlerContext ctx) {
         timer = null;
         Channel channel = ctx.channel();
-        if (channel.isWritable() || !channel.isActive()) {
+        if (!isFull(channel)) {
             return;
         }
         checks = isDraining(channel) ? 0 : checks + 1;

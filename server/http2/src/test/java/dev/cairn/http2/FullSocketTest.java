@@ -17,9 +17,24 @@ class FullSocketTest {
     private final PortMemory memory = new PortMemory(
             MemoryPlan.ofHeap(1 << 30).withLimit(MemoryUse.RESPONSES, 4L * BYTES), OverloadListener.NONE);
 
-    private EmbeddedChannel full() {
-        EmbeddedChannel channel =
-                new EmbeddedChannel(new FullSocket(memory.open(null, Runnable::run, check -> {}, () -> {})));
+    /** Like Netty's sockets, this channel reports that it is infinitely full once its output is shut down. */
+    private static final class HalfClosing extends EmbeddedChannel {
+        boolean outputShutDown;
+
+        @Override
+        public boolean isWritable() {
+            return !outputShutDown && super.isWritable();
+        }
+
+        @Override
+        public long bytesBeforeWritable() {
+            return outputShutDown ? Long.MAX_VALUE : super.bytesBeforeWritable();
+        }
+    }
+
+    private HalfClosing full() {
+        HalfClosing channel = new HalfClosing();
+        channel.pipeline().addLast(new FullSocket(memory.open(null, Runnable::run, check -> {}, () -> {})));
         channel.freezeTime();
         fill(channel);
         return channel;
@@ -35,6 +50,17 @@ class FullSocketTest {
             channel.advanceTimeBy(ConnectionMemory.CHECK_MILLIS, TimeUnit.MILLISECONDS);
             channel.runPendingTasks();
         }
+    }
+
+    @Test
+    void shouldCountNothingWhileTheServerWaitsForItsClientToClose() {
+        HalfClosing answered = full();
+        answered.flush();
+        answered.outputShutDown = true;
+        pass(answered, 10);
+        assertThat(memory.responses.account.used()).isZero();
+        assertThat(answered.isOpen()).isTrue();
+        answered.finishAndReleaseAll();
     }
 
     @Test
