@@ -114,6 +114,13 @@ final class Admission {
             return ownBytes;
         }
 
+        /** Whether this connection waits only because of others. */
+        boolean isKeptWaiting() {
+            synchronized (lock) {
+                return ownBytes == 0 && !waiting.isEmpty();
+            }
+        }
+
         /**
          * @param counts whether the ticket counts its bytes in the account, because its holder does not
          * @param wake runs on any thread when the ticket is granted after a wait; it may run after the release

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What one connection holds of its {@link PortMemory}. While others lack room, it closes a connection that holds long
- * requests and stalls or trickles. Confined to the connection's event loop, except where a method says otherwise.
+ * requests or responses and stalls or trickles. Confined to the connection's event loop, except where a method says
+ * otherwise.
  */
 public final class ConnectionMemory {
     /** Call attribute: the memory of the connection on which the call arrived. */
@@ -35,10 +36,10 @@ public final class ConnectionMemory {
     /** Less traffic between two checks is no progress. One full TCP segment is more. */
     static final int PROGRESS_BYTES = 512;
 
-    /** The rate of a sender is measured over this many checks, during all of which another one has waited for room. */
+    /** The rate of a client is measured over this many checks, during all of which another one has waited for room. */
     static final int RATE_CHECKS = 10;
 
-    /** A sender trickles if its rate would not fill its reservations within this many checks. */
+    /** A client trickles if its rate would not move the bytes of its tickets within this many checks. */
     private static final int COMPLETION_CHECKS = 60;
 
     /** This much traffic between two checks is no trickle, however much a burst on a slow link has reserved. */
@@ -66,6 +67,7 @@ public final class ConnectionMemory {
     /** The part of the waiting responses that belongs to calls with one response. It does not count against streams. */
     private volatile long singleResponseBytes;
 
+    private boolean socketFull;
     private long trafficBytes;
     private int idleChecks;
     private long ratedBytes;
@@ -196,6 +198,13 @@ public final class ConnectionMemory {
         trafficBytes += bytes;
     }
 
+    void onSocketFull(boolean full) {
+        socketFull = full;
+        if (full && responding.grantedBytes() > 0) {
+            scheduleCheck();
+        }
+    }
+
     private void scheduleCheck() {
         if (!checkScheduled) {
             checkScheduled = true;
@@ -207,13 +216,15 @@ public final class ConnectionMemory {
         checkScheduled = false;
         boolean owes =
                 arrivingBytes > FairShares.LIGHT_BYTES || ticketed.stream().anyMatch(Reservation::awaitsClient);
-        if (closed || (!owes && receiving.grantedBytes() + decoding.grantedBytes() == 0)) {
+        boolean holdsRequests = owes || receiving.grantedBytes() + decoding.grantedBytes() > 0;
+        if (closed || (!holdsRequests && responding.grantedBytes() == 0)) {
             idleChecks = 0;
             restartRate();
             return;
         }
-        idleChecks = trafficBytes >= PROGRESS_BYTES ? 0 : idleChecks + 1;
-        boolean trickles = checkRate(owes);
+        boolean idle = holdsRequests && trafficBytes < PROGRESS_BYTES && (owes || !responding.isKeptWaiting());
+        idleChecks = idle ? idleChecks + 1 : 0;
+        boolean trickles = checkRate(bytesInTheWay(owes));
         trafficBytes = 0;
         if (trickles || (port.lacksRoomForRequests() && idleChecks > (owes ? SENDER_CHECKS : HOLDER_CHECKS))) {
             evict();
@@ -222,9 +233,16 @@ public final class ConnectionMemory {
         }
     }
 
-    /** Returns whether the client keeps others waiting with reservations that it fills too slowly. */
-    private boolean checkRate(boolean owes) {
-        if (!owes || !port.receiving.recheck()) {
+    /** The bytes of tickets that wait for this client, while other connections wait for such tickets. */
+    private long bytesInTheWay(boolean owes) {
+        boolean hasUnread = socketFull || responses.bytes() > 0;
+        return (owes && port.receiving.recheck() ? receiving.grantedBytes() : 0)
+                + (hasUnread && port.responding.recheck() ? responding.grantedBytes() : 0);
+    }
+
+    /** Returns whether the client keeps others waiting because it sends or reads too slowly. */
+    private boolean checkRate(long bytesInTheWay) {
+        if (bytesInTheWay == 0) {
             restartRate();
             return false;
         }
@@ -234,7 +252,7 @@ public final class ConnectionMemory {
         }
         long bytesPerCheck = ratedBytes / RATE_CHECKS;
         restartRate();
-        return bytesPerCheck < Math.min(SUFFICIENT_BYTES, receiving.grantedBytes() / COMPLETION_CHECKS);
+        return bytesPerCheck < Math.min(SUFFICIENT_BYTES, bytesInTheWay / COMPLETION_CHECKS);
     }
 
     private void restartRate() {
@@ -269,6 +287,9 @@ public final class ConnectionMemory {
             responses.add(bytes);
         }
         countSingle(bytes, single);
+        if (responding.grantedBytes() > 0) {
+            scheduleCheck();
+        }
         return true;
     }
 

@@ -164,7 +164,6 @@ abstract class ConnectionStream {
         sendCredit -= bytes;
         waitingBytes -= bytes;
         idleChecks = 0;
-        connection.memory.onTraffic(bytes);
         return writeFrame(bytes);
     }
 

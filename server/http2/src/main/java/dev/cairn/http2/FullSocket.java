@@ -52,6 +52,7 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         forget();
         boolean full = isFull(ctx.channel());
+        memory.onSocketFull(full);
         if (full && timer == null) {
             scheduleStallCheck(ctx);
         }

@@ -6,6 +6,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
@@ -19,9 +20,8 @@ import java.util.function.Supplier;
 
 /**
  * The first handler of an accepted connection, for every protocol. It holds the connection's share of the
- * {@link PortMemory}, bounds its turns, makes a pause in reading effective, and
- * closes without losing what was sent. Confined to the
- * connection's event loop.
+ * {@link PortMemory}, measures its traffic, bounds its turns, makes a pause in reading effective, and closes without
+ * losing what was sent. Confined to the connection's event loop.
  */
 public final class SocketIntake extends ChannelDuplexHandler {
     /** How long a client may take to read the last bytes and to close its side. */
@@ -105,13 +105,24 @@ public final class SocketIntake extends ChannelDuplexHandler {
         }
     }
 
+    /** Every protocol stops writing while the socket is full, so these bytes follow what the client takes. */
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+        share.onTraffic(length(message));
+        ctx.write(message, promise);
+    }
+
+    private static int length(Object message) {
+        return message instanceof ByteBuf buffer ? buffer.readableBytes() : 0;
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (lingering) {
             ReferenceCountUtil.release(message);
             return;
         }
-        int bytes = message instanceof ByteBuf buffer ? buffer.readableBytes() : 0;
+        int bytes = length(message);
         share.onTraffic(bytes);
         boolean waits = protocolKnown && timed && (sizes.isTurnOver() || !late.isEmpty());
         if (!protocolKnown || waits) {

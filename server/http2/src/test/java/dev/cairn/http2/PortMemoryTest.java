@@ -134,6 +134,55 @@ class PortMemoryTest {
         assertThat(waiting.isWaiting()).isFalse();
     }
 
+    private Admission.Ticket askForPermit(ConnectionMemory connection) {
+        Admission.Ticket permit = connection.responding.newTicket(responseLimit() / 4, true, () -> {});
+        permit.request();
+        return permit;
+    }
+
+    private long responseLimit() {
+        return plan.account(MemoryUse.RESPONSES).limit();
+    }
+
+    @Test
+    void shouldCloseATricklingReaderThatKeepsAnotherWaiting() {
+        ConnectionMemory slow = open("slow");
+        ConnectionMemory trickling = open("trickling");
+        askForPermit(slow);
+        askForPermit(trickling);
+        slow.holdResponse(ConnectionStream.STREAM_BYTES, true);
+        Runnable read = () -> {
+            slow.onTraffic(ConnectionMemory.SUFFICIENT_BYTES);
+            trickling.onTraffic(ConnectionMemory.PROGRESS_BYTES);
+        };
+        pass(100, read);
+        askForPermit(open("waiting"));
+        pass(100, read);
+        assertThat(closed).as("while the server builds the response").isEmpty();
+
+        trickling.holdResponse(ConnectionStream.STREAM_BYTES, true);
+        pass(ConnectionMemory.RATE_CHECKS - 1, read);
+        assertThat(closed).isEmpty();
+        pass(1, read);
+        assertThat(closed).containsExactly("trickling");
+    }
+
+    @Test
+    void shouldNotCloseAConnectionWhoseRequestWaitsForAPermit() {
+        askForPermit(open("first reader"));
+        askForPermit(open("second reader"));
+        ConnectionMemory waiting = open("waiting");
+        ask(waiting, LIMIT / 2).arrived(LIMIT / 2);
+        Admission.Ticket permit = askForPermit(waiting);
+        ask(open("sender"), LONG);
+        pass(100, () -> {});
+        assertThat(closed).isEmpty();
+
+        permit.release();
+        pass(ConnectionMemory.HOLDER_CHECKS + 1, () -> {});
+        assertThat(closed).containsExactly("waiting");
+    }
+
     @Test
     void shouldNotMakeANewcomerWaitForAllStalledSenders() {
         List<Reservation> stalled = new ArrayList<>();
