@@ -129,6 +129,15 @@ enum PlantedRace {
                     Sources.MEMBER + "thread/FairReads.java",
                     "lane.clockNanos += tookNanos;\n            offer(lane);",
                     "if (was) { offer(lane); }")),
+    /** The rounds end although a read has arrived since the last one took the arrivals. */
+    READ_LEFT_WAITING(
+            Scenario.WAITING_READS,
+            781,
+            "answered reads",
+            new Edit(
+                    "server/rpc/src/main/java/dev/cairn/rpc/WaitingReads.java",
+                    "arrived.clear();",
+                    "arrived.clear(); } synchronized (lock) {")),
     /** Only the pool looks whether a task is cancelled, and the event loop does not look again. */
     CONTINUED_AFTER_CANCEL(
             Scenario.OFFLOAD,

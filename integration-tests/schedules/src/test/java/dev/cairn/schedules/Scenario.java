@@ -12,6 +12,7 @@ enum Scenario {
     AUDIT(schedule -> new AuditScenario(schedule).run()),
     BACKUP_GAP(schedule -> new BackupGapScenario(schedule).run()),
     READS(schedule -> new FairReadsScenario(schedule).run()),
+    WAITING_READS(schedule -> new WaitingReadsScenario(schedule).run()),
     OFFLOAD(schedule -> new OffloadScenario(schedule).run()),
     ADMISSION(schedule -> new AdmissionScenario(schedule).run()),
     V2_WRITES(schedule -> new V2WritesScenario(schedule).run()),

@@ -11,9 +11,6 @@ import org.jspecify.annotations.Nullable;
  * the service builds the response, discards it if there is no room, and builds it again when there is.
  */
 public final class ResponsePermits {
-    /** A response that holds no more than this needs no permit. */
-    public static final int FREE_BYTES = Admission.SHORT_BYTES;
-
     private static final Context.Key<ResponsePermits> CURRENT = Context.key("dev.cairn.response-permits");
 
     private final ConnectionMemory connection;
@@ -39,14 +36,15 @@ public final class ResponsePermits {
     }
 
     /**
-     * Returns whether a call may send a response that holds this much memory. It asks at most once.
+     * Returns whether a call may send a response that holds this much memory. It asks at most once, and a
+     * short response needs no permit.
      *
      * @param retry runs after a result of false, on the event loop and in the call's context, unless the call has
      *     ended. The response that it builds is permitted.
      */
     public static boolean tryAcquire(Context call, long heldBytes, Runnable retry) {
-        ResponsePermits permits = CURRENT.get(call);
-        return permits == null || heldBytes <= FREE_BYTES || permits.request(heldBytes, call, retry);
+        ResponsePermits permits = heldBytes <= Admission.SHORT_BYTES ? null : CURRENT.get(call);
+        return permits == null || permits.request(heldBytes, call, retry);
     }
 
     private boolean request(long heldBytes, Context call, Runnable retry) {

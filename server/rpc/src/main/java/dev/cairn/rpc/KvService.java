@@ -71,6 +71,7 @@ public final class KvService {
 
     /**
      * @param readers runs long reads
+     * @param waiting repeats reads on these readers
      * @param checkers checks transactions with very many operations
      */
     public KvService(
@@ -81,6 +82,7 @@ public final class KvService {
             Access access,
             ResponseHeaders headers,
             FairReads readers,
+            WaitingReads waiting,
             FairExecutor checkers,
             int txnOperationsMax,
             long requestBytesMax) {
@@ -91,7 +93,7 @@ public final class KvService {
         this.access = access;
         this.headers = headers;
         this.readers = readers;
-        this.waiting = new WaitingReads(store.responseMemory());
+        this.waiting = waiting;
         this.checkers = checkers;
         this.txnOperationsMax = txnOperationsMax;
         this.requestBytesMax = requestBytesMax;
@@ -137,7 +139,7 @@ public final class KvService {
             if (!answer.fits()) {
                 Calls.discard(answer);
                 Calls.refuse(call, answer.tooLong());
-            } else if (isShort(answer) || isPermitted(answer, call, context, () -> range(request, call))) {
+            } else if (isPermitted(answer, call, context, () -> range(request, call))) {
                 answer(call, who, answer);
             }
         };
@@ -174,15 +176,10 @@ public final class KvService {
                 try {
                     read.run(who, endSlice);
                 } catch (KvException e) {
-                    waiting.retryOrRefuse(
-                            call, e, readers.of(caller.connection()), () -> read.run(who, readers::endSlice));
+                    waiting.retryOrRefuse(call, caller.connection(), e, () -> read.run(who, readers::endSlice));
                 }
             }
         };
-    }
-
-    private static boolean isShort(Object response) {
-        return heldBytes(response) <= ResponsePermits.FREE_BYTES;
     }
 
     private static long heldBytes(Object response) {
@@ -194,7 +191,7 @@ public final class KvService {
                 : ((MessageLite) response).getSerializedSize();
     }
 
-    /** Whether a long response has room. If not, it is discarded, and the read is repeated when there is room. */
+    /** Whether the response has room. If not, it is discarded, and the read is repeated when there is room. */
     private static boolean isPermitted(Object response, StreamObserver<?> call, Context context, Runnable read) {
         if (ResponsePermits.tryAcquire(context, heldBytes(response), () -> Calls.run(call, read))) {
             return true;
@@ -223,9 +220,9 @@ public final class KvService {
             return;
         }
         var server = (ServerCallStreamObserver<EncodedRange>) call;
-        RangeStreamCall stream = new RangeStreamCall(request, server, headers, requestBytesMax, waiting, readers);
-        server.setOnReadyHandler(stream::drain);
         Caller caller = Caller.current();
+        RangeStreamCall stream = new RangeStreamCall(request, server, caller, headers, requestBytesMax, waiting);
+        server.setOnReadyHandler(stream::drain);
         Context context = Context.current();
         Read read = (who, endSlice) -> {
             stream.start(store.rangeStream(request, KEPT_BYTES_MAX), () -> access.isStale(who));
@@ -279,7 +276,7 @@ public final class KvService {
             Read read = (who, endSlice) -> {
                 try {
                     Object answer = withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice, DeferredResponse::of));
-                    if (isShort(answer) || isPermitted(answer, call, context, () -> checkedTxn(request, null, call))) {
+                    if (isPermitted(answer, call, context, () -> checkedTxn(request, null, call))) {
                         answer(call, who, answer);
                     }
                 } catch (StatusRuntimeException e) {

@@ -7,7 +7,6 @@ import dev.cairn.failpoint.FailPoint;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaderLessor;
@@ -86,9 +85,9 @@ public final class LeaseService {
             Access access,
             LongSupplier ids,
             Executor readers,
-            MemoryAccount responses) {
-        this.responses = responses;
-        this.waiting = new WaitingReads(responses);
+            WaitingReads waiting) {
+        this.responses = waiting.account();
+        this.waiting = waiting;
         this.lessor = lessor;
         this.attachedKeys = AttachedKeys.of(lessor);
         this.renewals = renewals;
@@ -149,13 +148,13 @@ public final class LeaseService {
     }
 
     void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {
-        Credentials caller = Caller.current().credentials();
+        Caller caller = Caller.current();
         Context context = Context.current();
         Completion<LeaseTimeToLiveResponse> completion = Calls.answering(call, Function.identity());
         reads.await(completion.after(index -> {
             long usersRevision = access.revision();
             Consumer<AuthInfo> permitted =
-                    who -> timeToLive(request, call, context, caller.executor(), completion.after(response -> {
+                    who -> timeToLive(request, call, context, caller, completion.after(response -> {
                         // The permissions by which the keys were checked have changed in the meantime. The age of the
                         // caller's token does not matter here.
                         if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
@@ -167,7 +166,7 @@ public final class LeaseService {
                             completion.complete(response);
                         }
                     }));
-            access.check(Operation.LEASE_TIME_TO_LIVE, request, caller, completion.after(permitted));
+            access.check(Operation.LEASE_TIME_TO_LIVE, request, caller.credentials(), completion.after(permitted));
         }));
     }
 
@@ -175,17 +174,17 @@ public final class LeaseService {
             LeaseTimeToLiveRequest request,
             StreamObserver<?> call,
             Context context,
-            Executor eventLoop,
+            Caller caller,
             Completion<LeaseTimeToLiveResponse> completion) {
         if (!lessor.isPrimary()) {
-            withMemory(call, () -> forward(request, completion));
+            waiting.run(call, caller.connection(), () -> forward(request, completion));
             return;
         }
         Calls.runOn(
                 TimeToLives.executorFor(lessor, request, readers),
                 call,
                 context,
-                () -> withMemory(call, () -> {
+                () -> waiting.run(call, caller.connection(), () -> {
                     try (ResponseShare memory = ResponseShare.of(responses)) {
                         memory.take(TimeToLives.responseBytes(lessor, request, 1));
                         LeaseTimeToLiveResponse response = timeToLive(request);
@@ -193,9 +192,8 @@ public final class LeaseService {
                             completion.complete(response);
                         } else {
                             attachedKeys.await(
-                                    eventLoop,
-                                    completion.after(
-                                            known -> timeToLive(request, call, context, eventLoop, completion)));
+                                    caller.eventLoop(),
+                                    completion.after(known -> timeToLive(request, call, context, caller, completion)));
                         }
                     } catch (LeaseException e) {
                         forward(request, completion);
@@ -224,13 +222,13 @@ public final class LeaseService {
     }
 
     void leaseLeases(LeaseLeasesRequest request, StreamObserver<EncodedLeaseList> call) {
-        Credentials caller = Caller.current().credentials();
+        Caller caller = Caller.current();
         Context context = Context.current();
         Completion<AuthInfo> permitted = Calls.continuing(call, who -> {
             Executor executor = lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers;
-            Calls.runOn(executor, call, context, () -> list(call));
+            Calls.runOn(executor, call, context, () -> waiting.run(call, caller.connection(), () -> list(call)));
         });
-        Runnable check = () -> access.check(Operation.LEASE_LEASES, request, caller, permitted);
+        Runnable check = () -> access.check(Operation.LEASE_LEASES, request, caller.credentials(), permitted);
         if (lessor.isPrimary()) {
             // A leader that was paused may still have leases that its successor has revoked.
             reads.await(permitted.after(index -> check.run()));
@@ -239,17 +237,8 @@ public final class LeaseService {
         }
     }
 
-    private void list(StreamObserver<EncodedLeaseList> call) {
-        withMemory(call, () -> Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor, responses)));
-    }
-
-    /** Runs the attempt now, and again later if other responses hold the memory that it needs. */
-    private void withMemory(StreamObserver<?> call, WaitingReads.Attempt attempt) {
-        try {
-            attempt.run();
-        } catch (KvException e) {
-            waiting.retryOrRefuse(call, e, readers, attempt);
-        }
+    private void list(StreamObserver<EncodedLeaseList> call) throws KvException {
+        Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor, responses));
     }
 
     /** The answer from this member's state; null when keys are requested and not attached yet. */

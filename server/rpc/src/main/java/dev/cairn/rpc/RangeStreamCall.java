@@ -9,7 +9,6 @@ import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,10 +27,10 @@ final class RangeStreamCall {
 
     private final Object lock = new Object();
     private final ServerCallStreamObserver<EncodedRange> call;
+    private final Caller caller;
     private final ResponseHeaders headers;
     private final long requestBytesMax;
     private final WaitingReads waiting;
-    private final Executor readers;
 
     @GuardedBy("lock")
     private @Nullable RangeReader reader;
@@ -48,12 +47,12 @@ final class RangeStreamCall {
     RangeStreamCall(
             RangeRequest request,
             ServerCallStreamObserver<EncodedRange> call,
+            Caller caller,
             ResponseHeaders headers,
             long requestBytesMax,
-            WaitingReads waiting,
-            Executor readers) {
+            WaitingReads waiting) {
         this.waiting = waiting;
-        this.readers = readers;
+        this.caller = caller;
         this.call = call;
         this.headers = headers;
         this.requestBytesMax = requestBytesMax;
@@ -97,7 +96,7 @@ final class RangeStreamCall {
                 }
             } catch (KvException e) {
                 reader = null;
-                waiting.retryOrRefuse(call, e, readers, () -> resume(source));
+                waiting.retryOrRefuse(call, caller.connection(), e, () -> resume(source));
             }
         }
     }

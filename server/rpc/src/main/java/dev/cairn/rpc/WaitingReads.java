@@ -8,42 +8,53 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.EtcdError;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads whose responses found no memory because of other responses. They wait without a thread and without any part of
- * their response, and are repeated one at a time, the oldest first among those that may fit. Thread-safe.
+ * their response, and are repeated one at a time. Thread-safe.
+ *
+ * <p>Connections take turns: an answer moves the other reads of its connection to the end of the queue. A read that may
+ * fit passes those that do not, but only for {@link #PASSING_NANOS}, or short reads could starve a long one.
  *
  * <p>While reads wait, exactly one round is scheduled or runs, and only that round uses {@link #waiting}. Rounds poll,
  * because room also appears when other accounts shrink, which nobody reports.
  *
- * <p>Each waiting read is an open call, so the transport bounds their number.
+ * <p>Each waiting read is an open call, so the transport bounds their number. The transport has another queue for
+ * responses that are built but cannot be sent yet ({@code ResponsePermits}). That one grants a known size, while a read
+ * here knows only how far its last attempt came.
  */
-final class WaitingReads {
-    /** A read is refused when none of those before it has been answered for this time. */
+public final class WaitingReads {
+    /** A read that does not fit is refused when none of those before it has been answered for this time. */
     static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** The first read is no longer passed when it has been the first for this time. */
+    static final long PASSING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long POLL_MILLIS = 10;
 
     /** Builds a response and answers the call. After an exception, it holds nothing and may run again. */
-    interface Attempt {
+    public interface Attempt {
         void run() throws KvException;
     }
 
     private static final class Read {
         final StreamObserver<?> call;
-        final Executor executor;
+        final @Nullable Object connection;
         final Attempt attempt;
         long neededBytes;
         long sinceNanos;
 
-        Read(StreamObserver<?> call, Executor executor, Attempt attempt, long neededBytes, long sinceNanos) {
+        Read(StreamObserver<?> call, @Nullable Object connection, Attempt attempt, long neededBytes, long sinceNanos) {
             this.call = call;
-            this.executor = executor;
+            this.connection = connection;
             this.attempt = attempt;
             this.neededBytes = neededBytes;
             this.sinceNanos = sinceNanos;
@@ -51,6 +62,7 @@ final class WaitingReads {
     }
 
     private final MemoryAccount account;
+    private final Executor readers;
     private final Executor afterPause;
     private final NanoClock clock;
     private final List<Read> waiting = new ArrayList<>();
@@ -62,28 +74,48 @@ final class WaitingReads {
     @GuardedBy("lock")
     private boolean polling;
 
-    WaitingReads(MemoryAccount account) {
+    /** @param readers repeats the reads */
+    public WaitingReads(MemoryAccount account, Executor readers) {
         this(
                 account,
+                readers,
                 CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS, Runnable::run),
                 NanoClock.SYSTEM);
     }
 
     /** @param afterPause runs the next round a little later */
-    WaitingReads(MemoryAccount account, Executor afterPause, NanoClock clock) {
+    public WaitingReads(MemoryAccount account, Executor readers, Executor afterPause, NanoClock clock) {
         this.account = account;
+        this.readers = readers;
         this.afterPause = afterPause;
         this.clock = clock;
     }
 
-    /** Repeats a failed read on the executor if waiting for memory can help. Otherwise ends its call with the error. */
-    void retryOrRefuse(StreamObserver<?> call, KvException failure, Executor executor, Attempt attempt) {
+    MemoryAccount account() {
+        return account;
+    }
+
+    /**
+     * Runs the attempt now, and again later if other responses hold the memory that it needs.
+     *
+     * @param connection equal for all calls of one connection
+     */
+    public void run(StreamObserver<?> call, @Nullable Object connection, Attempt attempt) {
+        try {
+            attempt.run();
+        } catch (KvException e) {
+            retryOrRefuse(call, connection, e, attempt);
+        }
+    }
+
+    /** Repeats a failed read if waiting for memory can help. Otherwise ends its call with the error. */
+    void retryOrRefuse(StreamObserver<?> call, @Nullable Object connection, KvException failure, Attempt attempt) {
         if (isFinal(failure)) {
             Calls.refuse(call, EtcdErrors.of(failure));
             return;
         }
         synchronized (lock) {
-            arrived.add(new Read(call, executor, attempt, failure.neededBytes(), clock.nanos()));
+            arrived.add(new Read(call, connection, attempt, failure.neededBytes(), clock.nanos()));
             if (polling) {
                 return;
             }
@@ -105,16 +137,18 @@ final class WaitingReads {
                 return;
             }
         }
-        waiting.removeIf(this::endIfOver);
         long room = account.room();
+        waiting.removeIf(read -> endIfOver(read, room));
+        boolean mayPass = !waiting.isEmpty() && clock.nanos() - waiting.get(0).sinceNanos < PASSING_NANOS;
         waiting.stream()
+                .limit(mayPass ? waiting.size() : 1)
                 .filter(read -> read.neededBytes <= room)
                 .findFirst()
                 .ifPresentOrElse(this::submit, () -> afterPause.execute(this::round));
     }
 
-    private boolean endIfOver(Read read) {
-        boolean late = clock.nanos() - read.sinceNanos >= TIMEOUT_NANOS;
+    private boolean endIfOver(Read read, long room) {
+        boolean late = read.neededBytes > room && clock.nanos() - read.sinceNanos >= TIMEOUT_NANOS;
         if (late) {
             Calls.refuse(read.call, EtcdError.RESPONSE_TOO_LARGE);
         }
@@ -123,7 +157,7 @@ final class WaitingReads {
 
     private void submit(Read read) {
         try {
-            read.executor.execute(() -> repeat(read));
+            readers.execute(() -> repeat(read));
         } catch (RejectedExecutionException e) {
             waiting.remove(read);
             afterPause.execute(this::round);
@@ -146,6 +180,8 @@ final class WaitingReads {
             read.attempt.run();
             long now = clock.nanos();
             waiting.subList(position, waiting.size()).forEach(later -> later.sinceNanos = now);
+            // The sort is stable.
+            waiting.sort(Comparator.comparing(other -> Objects.equals(other.connection, read.connection)));
         } catch (KvException e) {
             if (isFinal(e)) {
                 Calls.refuse(read.call, EtcdErrors.of(e));

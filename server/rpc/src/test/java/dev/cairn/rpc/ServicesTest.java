@@ -233,6 +233,7 @@ class ServicesTest {
 
     /** All proposals of the service time out. */
     private KvService kv(ReadGate gate, Executor checker) {
+        FairReads readers = new FairReads(new ThreadOwner(), clock);
         return new KvService(
                 store,
                 (request, completion) -> completion.fail(EtcdError.TIMEOUT),
@@ -240,7 +241,8 @@ class ServicesTest {
                 (request, refuse) -> true,
                 withoutAuthentication(),
                 headers,
-                new FairReads(new ThreadOwner(), clock),
+                readers,
+                new WaitingReads(store.responseMemory(), readers),
                 new FairExecutor(checker),
                 128,
                 1 << 20);
@@ -361,7 +363,7 @@ class ServicesTest {
                 access,
                 () -> 1,
                 readers,
-                responses);
+                new WaitingReads(responses, readers));
     }
 
     @Test

@@ -21,10 +21,14 @@ class WaitingReadsTest {
     private final List<String> ends = new ArrayList<>();
     private final Queue<ResponseShare> unsent = new ArrayDeque<>();
     private long nowNanos;
-    private final WaitingReads waiting = new WaitingReads(account, rounds::add, () -> nowNanos);
+    private final WaitingReads waiting = new WaitingReads(account, Runnable::run, rounds::add, () -> nowNanos);
 
     /** Builds a response in steps of a tenth of the account, as a read learns its size only while it runs. */
     private void read(String name, int tenths) {
+        read(name, name, tenths);
+    }
+
+    private void read(String connection, String name, int tenths) {
         StreamObserver<Void> call = new StreamObserver<>() {
             @Override
             public void onNext(Void response) {}
@@ -52,11 +56,7 @@ class WaitingReadsTest {
             unsent.add(share);
             call.onCompleted();
         };
-        try {
-            attempt.run();
-        } catch (KvException e) {
-            waiting.retryOrRefuse(call, e, Runnable::run, attempt);
-        }
+        waiting.run(call, connection, attempt);
     }
 
     @Test
@@ -75,6 +75,41 @@ class WaitingReadsTest {
         assertThat(ends).containsExactly("first", "huge RESOURCE_EXHAUSTED", "second", "third");
         assertThat(rounds).isEmpty();
         assertThat(account.used()).isZero();
+    }
+
+    private void sendOneResponse() {
+        unsent.remove().close();
+        rounds.remove().run();
+    }
+
+    @Test
+    void shouldLetConnectionsTakeTurns() {
+        for (int i = 1; i <= 4; i++) {
+            read("busy", "busy " + i, 6);
+        }
+        read("other", 6);
+        for (int i = 0; i < 4; i++) {
+            sendOneResponse();
+        }
+
+        assertThat(ends).containsExactly("busy 1", "busy 2", "other", "busy 3", "busy 4");
+    }
+
+    @Test
+    void shouldLetShortReadsPassALongOneOnlyForAWhile() {
+        read("a", 5);
+        read("b", 5);
+        read("long", 9);
+        nowNanos += WaitingReads.PASSING_NANOS - 1;
+        read("passes", 5);
+        sendOneResponse();
+        nowNanos++;
+        read("waits", 5);
+        for (int i = 0; i < 3; i++) {
+            sendOneResponse();
+        }
+
+        assertThat(ends).containsExactly("a", "b", "passes", "long", "waits");
     }
 
     @Test
