@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,6 +99,25 @@ class PlatformsTest {
         assertThat(result.success() + result.err())
                 .contains("-XX:MaxHeapSize=" + (mebibytes << 20) + " ")
                 .doesNotContain("warning");
+    }
+
+    static Stream<Path> jdksAndArm64() throws IOException {
+        return Stream.concat(jdks().stream(), Stream.of(PLATFORMS.resolve("arm64")));
+    }
+
+    @ParameterizedTest
+    @MethodSource("jdksAndArm64")
+    void shouldServeTlsWithTheNativeCiphers(Path jdk) throws IOException {
+        String url = "https://127.0.0.1:" + Ports.next();
+        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory).reserve()) {
+            start(server.withFlags("--auto-tls", "--listen-client-urls=" + server.clientUrl() + "," + url)
+                    .withVariables(
+                            Map.of("CAIRN_JAVA_HOME", jdk.toString(), "CAIRN_CACHE", "off", "CAIRN_PROFILE", "small")));
+            List<String> get = List.of("curl", "--silent", "--show-error", "--insecure", url + "/version");
+            assertThat(Command.run(get, LIMIT).success()).contains("etcdserver");
+            assertThat(maps(server)).contains("CorrettoCryptoProvider.so");
+            assertThat(server.log()).doesNotContain("failed to load the native ciphers");
+        }
     }
 
     @Test
