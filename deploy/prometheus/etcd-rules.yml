@@ -185,7 +185,7 @@ groups:
           severity: warning
         annotations:
           summary: A queue is nearly full.
-          description: 'The queue {{ $labels.queue }} of {{ $labels.instance }} of the cluster "{{ $labels.job }}" is filled to {{ $value | humanizePercentage }}; what does not fit is refused.'
+          description: 'The queue {{ $labels.queue }} of {{ $labels.instance }} of the cluster "{{ $labels.job }}" is filled to {{ $value | humanizePercentage }}; what does not fit waits or is refused.'
           runbook: docs/operate/runbooks.md#heavy-clients
       - alert: cairnMemberDamaged
         expr: |

@@ -3,10 +3,22 @@ package dev.cairn.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.http2.OverloadListener;
+import dev.cairn.http2.PortMemory;
+import dev.cairn.member.meter.QueueMetrics;
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.telemetry.metrics.CairnMetrics;
+import dev.cairn.telemetry.metrics.Metrics;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +58,50 @@ class QueueMetricsTest {
             "users",
             "watch-events",
             "store-overlay");
+
+    private final MemoryPlan plan = MemoryPlan.ofHeap(96 << 20);
+    private final PortMemory port = new PortMemory(plan, OverloadListener.NONE);
+
+    /** Repeats the step until it returns false, and returns the queues that the alert and the doctor then report. */
+    private Set<String> nearlyFullAfter(BooleanSupplier step) {
+        CairnMetrics metrics = new Metrics().cairn;
+        new QueueMetrics(metrics).register(plan);
+        assertThat(metrics.nearlyFullQueues()).isEmpty();
+        boolean admitted = true;
+        while (admitted) {
+            admitted = step.getAsBoolean();
+        }
+        return metrics.nearlyFullQueues();
+    }
+
+    private ConnectionMemory connect(Runnable disconnect) {
+        return port.open(null, Runnable::run, check -> {}, disconnect);
+    }
+
+    @Test
+    void shouldReportThatLongRequestsWait() {
+        assertThat(nearlyFullAfter(() -> connect(() -> {}).toReceive().request(1 << 20, () -> {})))
+                .containsExactly("requests");
+    }
+
+    @Test
+    void shouldReportThatLongReadsWait() {
+        assertThat(nearlyFullAfter(() -> plan.account(MemoryUse.RESPONSES).tryTake(1 << 20)))
+                .containsExactly("responses");
+    }
+
+    @Test
+    void shouldReportThatIdleConnectionsAreRefused() {
+        AtomicBoolean refused = new AtomicBoolean();
+        assertThat(nearlyFullAfter(() -> connect(() -> refused.set(true)) != null && !refused.get()))
+                .containsExactly("connections");
+    }
+
+    @Test
+    void shouldReportThatWatchersAreRefused() {
+        WatcherAdmission.Share stream = new WatcherAdmission(plan).newShare(null);
+        assertThat(nearlyFullAfter(() -> stream.tryTake(100_000))).contains("connections");
+    }
 
     @Test
     void shouldShowSizeAndLimitOfEveryQueue(@TempDir Path directory) throws Exception {

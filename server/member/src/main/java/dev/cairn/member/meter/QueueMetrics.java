@@ -41,7 +41,10 @@ public final class QueueMetrics {
         }
     }
 
-    /** All accounts. The standing ones also appear as queues, which the alert and the doctor watch. */
+    /**
+     * All accounts. Those that clients fill also appear as queues, which the alert and the doctor watch. The limit of
+     * such a queue is the use at which clients begin to wait or to be refused.
+     */
     public void register(MemoryPlan plan) {
         for (MemoryUse use : MemoryUse.values()) {
             if (plan.has(use)) {
@@ -50,21 +53,34 @@ public final class QueueMetrics {
                 metrics.memoryCapacityBytes.with(use.label()).setSupplier(account::capacity);
             }
         }
-        registerStanding("leases", List.of(plan.account(MemoryUse.LEASES)));
-        registerStanding("users", List.of(plan.account(MemoryUse.USERS)));
-        registerStanding("connections", List.of(plan.account(MemoryUse.CONNECTIONS), plan.account(MemoryUse.WATCHERS)));
+        for (MemoryUse use : List.of(MemoryUse.LEASES, MemoryUse.USERS)) {
+            MemoryAccount account = plan.account(use);
+            registerBytes(use.label(), account::used, account::capacityAtRest);
+        }
+        // The ports let long messages wait when half of their account is used.
+        for (MemoryUse use : List.of(MemoryUse.REQUESTS, MemoryUse.RESPONSES)) {
+            MemoryAccount account = plan.account(use);
+            registerBytes(use.label(), account::used, () -> account.capacity() / 2);
+        }
+        registerConnections(plan.account(MemoryUse.CONNECTIONS), plan.account(MemoryUse.WATCHERS));
     }
 
-    /** The queue is full when one of the accounts is. Bursts of other work do not change its limit. */
-    private void registerStanding(String name, List<MemoryAccount> accounts) {
-        LongSupplier used =
-                () -> accounts.stream().mapToLong(MemoryAccount::used).sum();
-        LongSupplier room = () -> accounts.stream()
-                .mapToLong(account -> account.capacityAtRest() - account.used())
-                .min()
-                .orElseThrow();
+    /**
+     * The queue is full when new connections or new watchers are refused. The ports keep a quarter of their account for
+     * streams. Bursts of other work do not change the limit.
+     */
+    private void registerConnections(MemoryAccount connections, MemoryAccount watchers) {
+        registerBytes(
+                "connections",
+                () -> connections.used() + watchers.used(),
+                () -> Math.min(
+                        connections.capacityAtRest() / 4 * 3 + watchers.used(),
+                        watchers.capacityAtRest() + connections.used()));
+    }
+
+    private void registerBytes(String name, LongSupplier used, LongSupplier limit) {
         metrics.queueBytes.with(name).setSupplier(used::getAsLong);
-        metrics.queueBytesMax.with(name).setSupplier(() -> used.getAsLong() + room.getAsLong());
+        metrics.queueBytesMax.with(name).setSupplier(limit::getAsLong);
     }
 
     public void register(WatchHub watches) {
