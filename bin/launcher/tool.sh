@@ -5,6 +5,9 @@
 # What the JVM of a tool takes besides its heap and buffers, and the smallest heap with which the commands work.
 TOOL_BASE=56 TOOL_HEAP_MIN=16
 
+# All that a JVM without compilers takes to print a version or a help text, and the heap within that.
+TEXT_TOTAL=32 TEXT_HEAP=8
+
 # Lowers "room" to what a tool may take of a group. The arguments are its directory, and the files of limit and usage.
 # Fails if the group contains no member.
 measure_group() {
@@ -20,8 +23,9 @@ measure_group() {
     # Without a limit, version 2 of control groups says "max", and version 1 has a number of 19 digits.
     [ "$limit" != max ] && [ "${#limit}" -lt 19 ] || return 0
     limit=$((limit / 1048576)) used=$((used / 1048576))
-    # An eighth of the limit is left for the member to grow.
-    left=$((limit - used - (limit > 2048 ? 256 : limit / 8)))
+    left=$((limit - used))
+    # An eighth of the limit is left for the member to grow, unless the command prints a text and ends at once.
+    [ "$task" = text ] || left=$((left - (limit > 2048 ? 256 : limit / 8)))
     [ -n "$room" ] && [ "$room" -le "$left" ] || room=$left usage="$used of $limit MiB"
 }
 
@@ -44,24 +48,35 @@ find_room() {
     done </proc/self/cgroup
 }
 
+refuse_tool() {
+    die "not running this command: its container or control group already uses $usage, so it could get a member" \
+        "killed. Run it in a container of its own or on another machine, or raise the memory limit."
+}
+
 # Lowers "heap" for a tool, or ends the script. The arguments are those of the command. Sets "enforced" to options that
 # override the user's, because a tool inherits the variables that were meant for the member.
 fit_tool() {
     enforced=''
     case $main:$* in
-        *.etcdutl.Main:*) ;;
-        "$main":--version | "$main":-version | "$main":--help | "$main":-help | "$main":-h) ;;
+        "$main":--version | "$main":-version | "$main":--help | "$main":-help | "$main":-h) task=text ;;
+        *.etcdutl.Main:version | *.etcdutl.Main:help) task=text ;;
+        *.etcdutl.Main:*) task=work ;;
         *) return 0 ;;
     esac
     # Where Linux kills a single process, it takes this one.
     { echo 1000 >/proc/self/oom_score_adj; } 2>/dev/null
     find_room
     [ -n "$room" ] || return 0
+    if [ "$task" = text ]; then
+        [ "$room" -ge "$TEXT_TOTAL" ] || refuse_tool
+        # The JVM would copy much of a class cache into its own memory.
+        heap=$TEXT_HEAP CAIRN_CACHE=off
+        enforced="-Xint -Xmx${heap}m -Xms${heap}m -Xmn1m -XX:-AlwaysPreTouch"
+        return
+    fi
     # The other half is for network buffers and for the pages that LMDB has not written yet.
     fitting=$(((room - TOOL_BASE) / 2))
-    [ "$fitting" -ge "$TOOL_HEAP_MIN" ] ||
-        die "not running this command: its container or control group already uses $usage, so it could get a member" \
-            "killed. Run it in a container of its own or on another machine, or raise the memory limit."
+    [ "$fitting" -ge "$TOOL_HEAP_MIN" ] || refuse_tool
     # The optimizing compiler takes tens of MiB at times.
     [ "$room" -ge 512 ] || profile=small
     [ "$heap" -gt "$fitting" ] || return 0

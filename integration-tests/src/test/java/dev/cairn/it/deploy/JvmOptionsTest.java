@@ -184,11 +184,30 @@ class JvmOptionsTest {
         assertThat(refused.err()).contains("uses 400 of 512 MiB", "a container of its own");
     }
 
-    /**
-     * Runs etcdutl with a member's heap options. In a private mount namespace, files stand for a control group of 512
-     * MiB, of which the page cache fills all that is not used.
-     */
+    @ParameterizedTest
+    @CsvSource({"' --version', etcd Version", "' --help', --data-dir", "utl version, etcdutl version"})
+    void shouldPrintVersionAndHelpInAPodThatHasNoRoomForATool(String command, String text) throws IOException {
+        Command.Result result = runInPod(2, 470, 0, command, "-XX:+PrintFlagsFinal");
+        assertThat(result.exit()).as(result.err()).isZero();
+        assertThat(result.out() + result.err()).contains(text);
+        assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(8);
+
+        assertThat(runInPod(2, 490, 0, command, "").err()).contains("uses 490 of 512 MiB");
+    }
+
     private Command.Result printToolInPod(int version, long processMebibytes, long tmpfsMebibytes) throws IOException {
+        return runInPod(version, processMebibytes, tmpfsMebibytes, "utl doctor", "-XX:+PrintFlagsFinal --dry-run");
+    }
+
+    /**
+     * Runs a command with a member's heap options. In a private mount namespace, files stand for a control group of 512
+     * MiB, of which the page cache fills all that is not used.
+     *
+     * @param command what follows "etcd" in the command line
+     */
+    private Command.Result runInPod(
+            int version, long processMebibytes, long tmpfsMebibytes, String command, String moreOptions)
+            throws IOException {
         assumeTrue(Command.run(List.of("sh", "-c", "unshare -m true"), LIMIT).exit() == 0, "Skipped: needs root");
         boolean v1 = version == 1;
         long limit = 512 << 20;
@@ -201,8 +220,8 @@ class JvmOptionsTest {
         String stat = (v1 ? "rss " : "anon ") + (processMebibytes << 20) + "\n" + cache;
         Files.writeString(group.resolve("memory.stat"), v1 ? stat + stat.replaceAll("(?m)^", "total_") : stat);
         String script =
-                "mount --bind groups /sys/fs/cgroup && mount --bind own /proc/$$/cgroup && exec \"$0\"utl version";
-        String options = "-Xms256m -Xmx256m -XX:-UseContainerSupport -XX:+PrintFlagsFinal --dry-run";
+                "mount --bind groups /sys/fs/cgroup && mount --bind own /proc/$$/cgroup && exec \"$0\"" + command;
+        String options = "-Xms256m -Xmx256m -XX:-UseContainerSupport " + moreOptions;
         return Command.start(
                         List.of(
                                 "unshare",
