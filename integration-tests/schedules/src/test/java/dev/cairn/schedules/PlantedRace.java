@@ -156,6 +156,15 @@ enum PlantedRace {
                     "server/http2/src/main/java/dev/cairn/http2/Reservation.java",
                     "if (state == State.WAITING) {",
                     "if (true) {")),
+    /** A read that was cancelled just before it began to wait gets a turn, and never passes it on. */
+    TURN_AFTER_CANCEL(
+            Scenario.PROXY_TURNS,
+            1,
+            "reads that ended",
+            new Edit(
+                    "server/proxy/src/main/java/dev/cairn/proxy/rpc/ResponseTurns.java",
+                    "if (!ended) {",
+                    "if (true) {")),
     /** A call looks whether the port is closed before the port knows of the call. */
     CALL_AFTER_CLOSE(
             Scenario.IN_PROCESS,

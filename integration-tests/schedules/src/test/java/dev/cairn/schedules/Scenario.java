@@ -15,6 +15,7 @@ enum Scenario {
     WAITING_READS(schedule -> new WaitingReadsScenario(schedule).run()),
     OFFLOAD(schedule -> new OffloadScenario(schedule).run()),
     ADMISSION(schedule -> new AdmissionScenario(schedule).run()),
+    PROXY_TURNS(schedule -> new ProxyTurnsScenario(schedule).run()),
     V2_WRITES(schedule -> new V2WritesScenario(schedule).run()),
     IN_PROCESS(schedule -> new InProcessScenario(schedule).run()),
     CLIENT(schedule -> new ClientScenario(schedule).run()),

@@ -3,6 +3,7 @@ package dev.cairn.proxy.rpc;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proxy.rpc.ResponseTurns.Ticket;
 import dev.cairn.proxy.rpc.ResponseTurns.Verdict;
+import dev.cairn.transport.calls.CallAttributes;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -12,6 +13,7 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingClientCall;
 import io.grpc.ForwardingClientCallListener;
+import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -20,6 +22,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -77,8 +81,17 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         Ticket ticket = turns.newTicket();
+        Executor eventLoop = Objects.requireNonNull(call.getAttributes().get(CallAttributes.EVENT_LOOP));
+        ServerCall<Q, A> metered = new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
+            @Override
+            public void close(Status status, Metadata trailers) {
+                super.close(status, trailers);
+                // The port takes the response in an earlier task of this event loop.
+                ticket.endOn(eventLoop);
+            }
+        };
         return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
-                Contexts.interceptCall(Context.current().withValue(TICKET, ticket), call, headers, next)) {
+                Contexts.interceptCall(Context.current().withValue(TICKET, ticket), metered, headers, next)) {
             @Override
             public void onComplete() {
                 ticket.end();

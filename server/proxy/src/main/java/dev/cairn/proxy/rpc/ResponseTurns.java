@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  *   <li>A response that cannot be repeated, such as that of a write, is refused only if the others fill the limit.
  * </ul>
  */
-final class ResponseTurns {
+public final class ResponseTurns {
     /** The interval of the checks while reads wait, because the account does not report when it has room. */
     static final long CHECK_MILLIS = 10;
 
     /** A read loses its turn after this many checks without a byte, so that a silent member stops nobody else. */
     static final int SILENT_CHECKS = 500;
 
-    enum Verdict {
+    public enum Verdict {
         RECEIVE,
         POSTPONE,
         REFUSE
@@ -43,7 +43,10 @@ final class ResponseTurns {
     @GuardedBy("lock")
     private final Map<Ticket, Runnable> waiting = new LinkedHashMap<>();
 
-    /** The bytes of all tickets. Unlike the account, it includes responses on their way to the port. */
+    /**
+     * The bytes of all tickets. Unlike the account, it includes responses on their way to the port. It must not include
+     * those that wait in the port, which looks only at the account when it decides to drop unread responses.
+     */
     @GuardedBy("lock")
     private long ticketBytes;
 
@@ -57,12 +60,12 @@ final class ResponseTurns {
     private boolean checkScheduled;
 
     /** @param timer runs a task after {@link #CHECK_MILLIS} */
-    ResponseTurns(MemoryAccount account, Executor timer) {
+    public ResponseTurns(MemoryAccount account, Executor timer) {
         this.account = account;
         this.timer = timer;
     }
 
-    Ticket newTicket() {
+    public Ticket newTicket() {
         return new Ticket(account.limit() / 2);
     }
 
@@ -103,7 +106,7 @@ final class ResponseTurns {
     }
 
     /** The memory of the newest response of one call. */
-    final class Ticket {
+    public final class Ticket {
         private final long bytesMax;
 
         /** Most calls have short responses, and never take the lock. */
@@ -123,7 +126,7 @@ final class ResponseTurns {
         }
 
         /** Counts more bytes of the response. Unless the verdict is RECEIVE, the ticket then holds nothing. */
-        Verdict add(long more, boolean repeatable) {
+        public Verdict add(long more, boolean repeatable) {
             used = true;
             synchronized (lock) {
                 resize(bytes + more, arrivingBytes + more);
@@ -149,7 +152,7 @@ final class ResponseTurns {
         }
 
         /** @param repeat runs under the lock when the turn begins, so it must only pass a task to another executor */
-        void awaitTurn(Runnable repeat) {
+        public void awaitTurn(Runnable repeat) {
             used = true;
             synchronized (lock) {
                 if (!ended) {
@@ -160,7 +163,7 @@ final class ResponseTurns {
         }
 
         /** The response is complete. */
-        void received() {
+        public void received() {
             if (used) {
                 synchronized (lock) {
                     resize(bytes, 0);
@@ -178,8 +181,15 @@ final class ResponseTurns {
             }
         }
 
-        /** The call has ended. */
-        void end() {
+        /** Ends the ticket after the tasks that the executor has already. Short responses need no task. */
+        public void endOn(Executor executor) {
+            if (used) {
+                executor.execute(this::end);
+            }
+        }
+
+        /** The call has ended, or the port has taken its response. */
+        public void end() {
             ended = true;
             if (used) {
                 synchronized (lock) {

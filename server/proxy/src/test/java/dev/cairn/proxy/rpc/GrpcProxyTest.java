@@ -21,7 +21,9 @@ import dev.cairn.proto.mvccpb.Event;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.transport.net.ClientPort;
 import dev.cairn.transport.net.EventLoops;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -45,6 +48,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the proxy in front of a member that fails as requested by the test. */
 @Timeout(60)
@@ -67,6 +72,11 @@ class GrpcProxyTest {
     }
 
     private void start(boolean ordered) throws Exception {
+        start(ordered, "");
+    }
+
+    /** Returns the proxy's address. */
+    private InetSocketAddress start(boolean ordered, String namespace) throws Exception {
         FakeMember fake = new FakeMember(() -> {
             synchronized (staleRevisions) {
                 Long stale = staleRevisions.poll();
@@ -95,7 +105,7 @@ class GrpcProxyTest {
                         "",
                         "",
                         0,
-                        "",
+                        namespace,
                         ordered,
                         false,
                         Duration.ZERO),
@@ -111,6 +121,7 @@ class GrpcProxyTest {
                 NettyChannelBuilder.forAddress(address).usePlaintext().build();
         channel = made;
         opened.push(made::shutdownNow);
+        return address;
     }
 
     @AfterEach
@@ -416,6 +427,48 @@ class GrpcProxyTest {
         }
         assertThatThrownBy(() -> kv.range(list.setLimit(limit / 2 + 1).build()).get())
                 .hasMessageContaining("RESOURCE_EXHAUSTED");
+    }
+
+    /** Both gzip and a namespace make what waits in the port shorter than what the member has sent. */
+    @ParameterizedTest
+    @CsvSource({"gzip, 0, 900000", "identity, 900000, 1000"})
+    void shouldServeLongReadsBesideAClientThatDoesNotRead(String encoding, int namespaceBytes, int valueBytes)
+            throws Exception {
+        ManagedChannel stalled = NettyChannelBuilder.forAddress(start(false, "n".repeat(namespaceBytes)))
+                .usePlaintext()
+                .flowControlWindow(100)
+                .build();
+        opened.push(stalled::shutdownNow);
+        RangeRequest list =
+                RangeRequest.newBuilder().setKey(KEY).setLimit(valueBytes).build();
+        // The proxy knows the small window once it has answered a call.
+        var unused = KVGrpc.newBlockingStub(stalled)
+                .range(list.toBuilder().setLimit(0).build());
+
+        long unread = memory.account(MemoryUse.RESPONSES).limit() / 2 / (namespaceBytes + valueBytes) + 2;
+        Semaphore answered = new Semaphore(0);
+        for (int i = 0; i < unread; i++) {
+            var call = stalled.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT.withCompression(encoding));
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onHeaders(Metadata headers) {
+                            answered.release();
+                        }
+                    },
+                    new Metadata());
+            call.sendMessage(list);
+            call.halfClose();
+            assertThat(answered.tryAcquire(20, TimeUnit.SECONDS))
+                    .as("response %d has begun", i)
+                    .isTrue();
+        }
+        assertThat(KVGrpc.newBlockingStub(connection())
+                        .range(list)
+                        .getKvs(0)
+                        .getValue()
+                        .size())
+                .isEqualTo(valueBytes);
     }
 
     @Test
