@@ -79,6 +79,6 @@ public interface V3Store {
         void onResponse(WatchResponse response);
 
         /** The watch has ended; no more responses follow. */
-        void onClosed();
+        void onClosed(V3Failure cause);
     }
 }

@@ -1,6 +1,7 @@
 package dev.cairn.v2;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
@@ -42,6 +43,9 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
     /** The events of the last response, grouped by revision. */
     private final ArrayDeque<List<Event>> revisions = new ArrayDeque<>();
 
+    /** Completes when the member has created or refused the watcher. */
+    private final CompletableFuture<Reply> created = new CompletableFuture<>();
+
     private V3Store.@Nullable Watch watch;
     private @Nullable Sink sink;
     private boolean reading;
@@ -62,17 +66,18 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         return v3.range(action(0)).thenCompose(now -> {
             long startRevision = now.getHeader().getRevision();
             long from = request.waitIndex() == 0 ? startRevision + 1 : request.waitIndex();
-            Reply waiting = new Reply.Waiting(startRevision, new WaitRequest(v3, request, clocks, startRevision, from));
+            WaitRequest wait = new WaitRequest(v3, request, clocks, startRevision, from);
             // A negative index was beyond 63 bits; no event ever has it.
-            if (from < 0 || from > startRevision) {
-                return CompletableFuture.completedFuture(waiting);
+            if (from < 0) {
+                return CompletableFuture.completedFuture(new Reply.Waiting(startRevision, wait));
+            }
+            if (from > startRevision) {
+                return wait.createWatcher();
             }
             return v3.range(action(Math.max(1, from - 1)))
                     .handle((then, failure) -> V3Failure.isOf(failure, V3Failure.Kind.COMPACTED)
                             ? cleared(v3, startRevision, from)
-                            : failure == null
-                                    ? CompletableFuture.completedFuture(waiting)
-                                    : CompletableFuture.<Reply>failedFuture(failure))
+                            : failure == null ? wait.createWatcher() : CompletableFuture.<Reply>failedFuture(failure))
                     .thenCompose(next -> next);
         });
     }
@@ -84,15 +89,17 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         V3Store.WatchListener listener = new V3Store.WatchListener() {
             @Override
             public void onResponse(WatchResponse response) {
-                if (response.getCompactRevision() != 0 || response.getCanceled()) {
+                if (response.getCompactRevision() != 0) {
                     respond(response.getCompactRevision() + 1);
+                } else if (response.getCanceled()) {
+                    respond(from + 1);
                 } else {
                     watch[0].next();
                 }
             }
 
             @Override
-            public void onClosed() {
+            public void onClosed(V3Failure cause) {
                 respond(from + 1);
             }
 
@@ -125,14 +132,10 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
                 .build();
     }
 
-    @Override
-    public void begin(Sink opened) {
-        sink = opened;
-        if (ended || from < 0) {
-            return;
-        }
+    /** The reply waits for the watcher, because a refusal cannot be reported once the status 200 has been sent. */
+    private CompletionStage<Reply> createWatcher() {
         // The range also includes siblings whose names sort in between; they are filtered out later.
-        watch = v3.watch(
+        V3Store.Watch open = v3.watch(
                 WatchCreateRequest.newBuilder()
                         .setKey(request.path().isEmpty() ? Layout.directory("") : Layout.file(request.path()))
                         .setRangeEnd(Layout.directoryEnd(request.path()))
@@ -140,6 +143,19 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
                         .setPrevKv(true)
                         .build(),
                 this);
+        watch = open;
+        open.next();
+        return created;
+    }
+
+    private void refuse(V3Failure cause) {
+        cancel();
+        created.completeExceptionally(cause);
+    }
+
+    @Override
+    public void begin(Sink opened) {
+        sink = opened;
         proceed();
     }
 
@@ -164,6 +180,14 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
     public void onResponse(WatchResponse response) {
         requested = false;
         if (ended) {
+            return;
+        }
+        if (!created.isDone()) {
+            if (response.getCanceled()) {
+                refuse(new V3Failure(V3Failure.Kind.REFUSED, EtcdError.descriptionIn(response.getCancelReason())));
+            } else {
+                created.complete(new Reply.Waiting(startRevision, this));
+            }
             return;
         }
         if (response.getCanceled() || response.getCompactRevision() != 0 || !reserve(response.getSerializedSize())) {
@@ -196,7 +220,11 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
     }
 
     @Override
-    public void onClosed() {
+    public void onClosed(V3Failure cause) {
+        if (!created.isDone()) {
+            refuse(cause);
+            return;
+        }
         closed = true;
         proceed();
     }

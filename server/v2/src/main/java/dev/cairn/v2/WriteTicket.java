@@ -202,7 +202,7 @@ final class WriteTicket {
         }
 
         @Override
-        public void onClosed() {
+        public void onClosed(V3Failure cause) {
             // The time limit ends the wait. Ending it now would repeat a refused watch without a pause.
         }
     }

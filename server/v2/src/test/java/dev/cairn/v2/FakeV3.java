@@ -97,6 +97,10 @@ final class FakeV3 implements V3Store {
     /** Longer responses are rejected. */
     int rangeBytesMax = Integer.MAX_VALUE;
 
+    /** The reason with which new watchers are refused. */
+    @Nullable
+    String watchRefusal;
+
     private long lastLease = 100;
 
     FakeV3() {
@@ -187,6 +191,9 @@ final class FakeV3 implements V3Store {
         if (!watch.created) {
             watch.created = true;
             response.setCreated(true);
+            if (watchRefusal != null) {
+                response.setCanceled(true).setCancelReason(watchRefusal);
+            }
         } else if (watch.next < compacted) {
             response.setCanceled(true).setCompactRevision(compacted);
         } else {

@@ -2,6 +2,7 @@ package dev.cairn.v2;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class KeysApiTest {
@@ -155,6 +156,19 @@ class KeysApiTest {
         v2.put("/a", "ttl=100&value=" + "%01%22%F0%9F%98%80x".repeat(60_000));
         assertThat(v2.get("/a")).contains("\"value\":\"" + "\\u0001\\\"😀x".repeat(60_000) + "\",\"expiration\"");
         assertThat(v2.store.held).isGreaterThan(400_000);
+    }
+
+    @Test
+    void shouldAnswerAWaitWhoseWatcherIsRefusedWithAnError() {
+        v2.put("/a", "value=1");
+        v2.store.watchRefusal = "no room";
+        for (String target : List.of("/a?wait=true", "/a?wait=true&waitIndex=2", "/a?wait=true&stream=true")) {
+            assertThat(v2.serve("GET", target, "")).isInstanceOfSatisfying(Reply.Complete.class, reply -> {
+                assertThat(reply.status()).isEqualTo(500);
+                assertThat(reply.body()).contains("\"errorCode\":300", "no room");
+            });
+        }
+        assertThat(v2.store.openWatches()).isZero();
     }
 
     @Test

@@ -70,7 +70,7 @@ final class Session implements Clocks {
         return keys.serve(request, store).toCompletableFuture();
     }
 
-    private Reply serve(String method, String target, String form) {
+    Reply serve(String method, String target, String form) {
         CompletableFuture<Reply> reply = submit(keys, store, method, target, form);
         store.run();
         if (!reply.isDone()) {

@@ -77,16 +77,19 @@ public final class KeyHandlers {
             V2Error error = parsed.error() == null ? new V2Error(ErrorCode.INVALID_FORM, "", 0) : parsed.error();
             return CompletableFuture.completedFuture(whole(KeysApi.refused(error)));
         }
+        // A connection reports its loss only to a task that it has by then, and a reply holds a watcher or memory.
+        CompletableFuture<@Nullable Void> lost = new CompletableFuture<>();
+        connection.whenLost(() -> lost.complete(null));
         return access.permits(request, asked)
                 .thenComposeAsync(
                         permitted -> permitted
-                                ? serve(asked, connection)
+                                ? serve(asked, connection, lost)
                                 : CompletableFuture.completedFuture(whole(KeysApi.refused(
                                         new V2Error(ErrorCode.UNAUTHORIZED, "Insufficient credentials", 0)))),
                         connection.eventLoop());
     }
 
-    private CompletionStage<HttpResponse> serve(KeyRequest asked, HttpConnection connection) {
+    private CompletionStage<HttpResponse> serve(KeyRequest asked, HttpConnection connection, CompletionStage<?> lost) {
         V3Store v3 = store.apply(connection.eventLoop());
         return keys.serve(asked, v3).handle((reply, failure) -> {
             if (failure != null) {
@@ -95,7 +98,7 @@ public final class KeyHandlers {
             }
             if (reply instanceof Reply.Waiting waiting) {
                 EventStream events = waiting.events();
-                connection.whenLost(events::cancel);
+                lost.thenRun(events::cancel);
                 connection.endWithInput();
                 return withRaft(
                         withIndex(
@@ -105,7 +108,7 @@ public final class KeyHandlers {
             }
             if (reply instanceof Reply.Listed listed) {
                 operations.done(asked.intent(), true);
-                connection.whenLost(v3::release);
+                lost.thenRun(v3::release);
                 return withRaft(
                         withIndex(
                                 HttpResponse.streamed(200, new Listing(listed.parts(), v3::release, connection))

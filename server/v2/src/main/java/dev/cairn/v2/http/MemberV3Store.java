@@ -176,7 +176,7 @@ public final class MemberV3Store implements V3Store {
 
             @Override
             public void onClosed(Status ended) {
-                listener.onClosed();
+                listener.onClosed(failure(ended));
             }
         });
         return new Watch() {
