@@ -1,7 +1,6 @@
 package dev.cairn.peers;
 
 import dev.cairn.dns.SharedLookups;
-import dev.cairn.dns.SystemNames;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -33,24 +32,6 @@ public record PeerNetwork(
         PeerRoutes routes,
         SharedLookups names,
         Executor handshakes) {
-    /** With direct routes, and with lookups and handshakes on the executor for blocking work. */
-    public PeerNetwork(
-            EventLoopGroup loops,
-            Class<? extends Channel> tcp,
-            @Nullable Class<? extends Channel> unix,
-            Executor blocking,
-            @Nullable Supplier<SslContext> tls) {
-        this(
-                loops,
-                tcp,
-                unix,
-                blocking,
-                tls,
-                PeerRoutes.DIRECT,
-                new SharedLookups(new SystemNames(), blocking),
-                blocking);
-    }
-
     /** Returns a copy with another executor for blocking work. */
     public PeerNetwork withBlocking(Executor other) {
         return new PeerNetwork(loops, tcp, unix, other, tls, routes, names, handshakes);

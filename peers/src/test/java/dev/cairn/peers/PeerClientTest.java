@@ -44,7 +44,7 @@ class PeerClientTest {
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final ExecutorService blocking = Executors.newSingleThreadExecutor();
     private final PeerClient client = new PeerClient(
-            new PeerNetwork(loops, NioSocketChannel.class, NioDomainSocketChannel.class, blocking, null));
+            TestNetworks.direct(loops, NioSocketChannel.class, NioDomainSocketChannel.class, blocking, null));
     private final Set<InetSocketAddress> askers = ConcurrentHashMap.newKeySet();
     private final List<AutoCloseable> opened = new ArrayList<>();
 

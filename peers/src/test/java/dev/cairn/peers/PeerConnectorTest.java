@@ -27,7 +27,7 @@ class PeerConnectorTest {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         List<Runnable> neverRun = new CopyOnWriteArrayList<>();
         PeerConnector connector = new PeerConnector(
-                new PeerNetwork(loops, NioSocketChannel.class, null, neverRun::add, null),
+                TestNetworks.direct(loops, NioSocketChannel.class, null, neverRun::add, null),
                 Duration.ofMillis(1),
                 Duration.ofMinutes(1));
         try {
@@ -50,7 +50,7 @@ class PeerConnectorTest {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         CompletableFuture<Runnable> computation = new CompletableFuture<>();
         PeerConnector connector = new PeerConnector(
-                new PeerNetwork(loops, NioSocketChannel.class, null, computation::complete, () -> tls),
+                TestNetworks.direct(loops, NioSocketChannel.class, null, computation::complete, () -> tls),
                 Duration.ofMinutes(1),
                 Duration.ofMinutes(1));
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {

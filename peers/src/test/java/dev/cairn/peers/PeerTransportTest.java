@@ -516,7 +516,7 @@ class PeerTransportTest {
         PeerConfig ofB = TestMember.config(B, TestMember.CLUSTER, patient, patient, patient);
         var loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         Executor threads = task -> new Thread(task).start();
-        var network = new PeerNetwork(loops, NioSocketChannel.class, null, threads, () -> client);
+        var network = TestNetworks.direct(loops, NioSocketChannel.class, null, threads, () -> client);
         var connector = new PeerConnector(network, patient, patient);
         try (TestMember b = new TestMember(B, new TestMember.Options(ofB, null, server, null))) {
             PeerUrl url = PeerUrl.parse("https://127.0.0.1:" + b.port());

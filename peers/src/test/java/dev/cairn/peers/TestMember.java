@@ -108,7 +108,7 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
         SslContext clientTls = options.clientTls();
         transport = new PeerTransport(
                 options.config(),
-                new PeerNetwork(
+                TestNetworks.direct(
                         loops,
                         NioSocketChannel.class,
                         NioDomainSocketChannel.class,

@@ -3,9 +3,12 @@ package dev.cairn.it.peers;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.dns.SharedLookups;
+import dev.cairn.dns.SystemNames;
 import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerListener;
 import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
 import dev.cairn.peers.PeerTransport;
 import dev.cairn.peers.RaftHost;
 import dev.cairn.peers.SnapshotSink;
@@ -125,7 +128,15 @@ final class RawMember implements RaftHost, AutoCloseable {
                         Duration.ofSeconds(5),
                         Duration.ofSeconds(5),
                         Duration.ofMillis(200)),
-                new PeerNetwork(loops, NioSocketChannel.class, null, blocking, null),
+                new PeerNetwork(
+                        loops,
+                        NioSocketChannel.class,
+                        null,
+                        blocking,
+                        null,
+                        PeerRoutes.DIRECT,
+                        new SharedLookups(new SystemNames(), blocking),
+                        blocking),
                 this,
                 new Observer());
         transport = opened;

@@ -21,6 +21,7 @@ import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;
@@ -54,7 +55,14 @@ class PeerHashClientTest {
     private final PeerHashClient client = new PeerHashClient(
             cluster,
             new PeerClient(new PeerNetwork(
-                    loops.group(), loops.tcpClient(), loops.unixClient(), ForkJoinPool.commonPool(), null)),
+                    loops.group(),
+                    loops.tcpClient(),
+                    loops.unixClient(),
+                    ForkJoinPool.commonPool(),
+                    null,
+                    PeerRoutes.DIRECT,
+                    loops.names(),
+                    loops.dials())),
             Duration.ofSeconds(10),
             member -> true);
 
