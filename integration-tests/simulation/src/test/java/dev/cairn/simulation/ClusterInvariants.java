@@ -1,9 +1,11 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.IdSet;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -24,6 +26,8 @@ import java.util.function.LongSupplier;
  * </ul>
  */
 final class ClusterInvariants {
+    private final EnumSet<MemoryUse> overdrawn = EnumSet.noneOf(MemoryUse.class);
+
     private record Place(long term, long index) implements Comparable<Place> {
         @Override
         public int compareTo(Place other) {
@@ -106,6 +110,15 @@ final class ClusterInvariants {
     /** When the leader of this term was elected. */
     long electedAt(long term) {
         return electedAt.getOrDefault(term, 0L);
+    }
+
+    void noteOverdrawn(MemoryUse account) {
+        overdrawn.add(account);
+    }
+
+    /** The accounts that a member has overdrawn. */
+    Set<MemoryUse> overdrawn() {
+        return EnumSet.copyOf(overdrawn);
     }
 
     /** The number of terms that had a leader. */

@@ -7,6 +7,7 @@ import dev.cairn.member.Replication;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.thread.QueueView;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.EventListener;
 import dev.cairn.mvcc.store.MvccStore;
@@ -326,6 +327,11 @@ final class MemberChecks {
             return;
         }
         core.raft().checkInvariants();
+        for (MemoryUse use : List.of(MemoryUse.LOG, MemoryUse.STORE)) {
+            if (store.memory().account(use).isOverdrawn()) {
+                invariants.noteOverdrawn(use);
+            }
+        }
         long term = status.term();
         long commit = status.committedIndex();
         if (term < termSeen || commit < commitSeen) {

@@ -254,11 +254,12 @@ final class SimStorage {
         WalOptions log = WalOptions.of(task -> {}, WalListener.NONE)
                 .withSegmentBytes(segmentBytes)
                 .withBufferBytes((int) drawn.draw("bufferBytes", 1 << 16));
+        StoreOptions store = store(paths.lmdb());
         Recovery recovery = new Recovery(
                 config,
                 limits,
                 paths,
-                store(paths.lmdb()).withMemory(drawMemory(config)),
+                store.withMemory(drawMemory(config, store)),
                 this::store,
                 log,
                 SnapListener.NONE);
@@ -285,13 +286,20 @@ final class SimStorage {
                 ReceivedStores.Listener.NONE);
     }
 
-    private MemoryPlan drawMemory(ServerConfig config) {
+    private MemoryPlan drawMemory(ServerConfig config, StoreOptions store) {
         MemoryPlan usual = MemoryPlan.ofHeap(config.heapBytes());
         long leaseBytes =
                 drawn.draw("leaseBytesMax", usual.account(MemoryUse.LEASES).limit());
         long userBytes =
                 drawn.draw("authBytesMax", usual.account(MemoryUse.USERS).limit());
-        return usual.withLimit(MemoryUse.LEASES, leaseBytes).withLimit(MemoryUse.USERS, userBytes);
+        long logBytes = drawn.draw("logBytesMax", usual.account(MemoryUse.LOG).limit());
+        // The index always counts with its limit, so the drawn part is the room for the overlay.
+        long storeBytes = store.indexBytesMax()
+                + drawn.draw("overlayBytesMax", usual.account(MemoryUse.STORE).limit());
+        return usual.withLimit(MemoryUse.LEASES, leaseBytes)
+                .withLimit(MemoryUse.USERS, userBytes)
+                .withLimit(MemoryUse.LOG, logBytes)
+                .withLimit(MemoryUse.STORE, storeBytes);
     }
 
     /** Each opening draws other limits, since no stored data may depend on them. */

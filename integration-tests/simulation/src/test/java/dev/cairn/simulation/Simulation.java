@@ -5,6 +5,7 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.simulation.plan.ExtraLoad;
 import dev.cairn.simulation.plan.Losses;
@@ -17,6 +18,7 @@ import dev.cairn.virtual.VirtualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -300,6 +302,7 @@ final class Simulation {
      * @param usersChecked how often authentication was enabled
      * @param refusals the number of rejected requests of the user without permissions
      * @param alarms the number of alarms cleared by the administrator
+     * @param overdrawn the accounts of log and store, if a member has overdrawn them
      * @param inflicted how members have lost their data
      * @param replaced the number of machines whose member has another ID at the end
      */
@@ -321,6 +324,7 @@ final class Simulation {
             int refusals,
             int alarms,
             int quotaRefusals,
+            Set<MemoryUse> overdrawn,
             List<DiskFaults.Kind> inflicted,
             long replaced,
             boolean quorumLost,
@@ -536,6 +540,7 @@ final class Simulation {
                 administrator.refusals(),
                 administrator.lifted(),
                 quotaRefusals(),
+                invariants.overdrawn(),
                 diskFaults == null ? List.of() : diskFaults.happened(),
                 members.values().stream()
                         .filter(machine -> machine.id() != machine.address())

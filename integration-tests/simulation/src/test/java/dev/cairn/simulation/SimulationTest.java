@@ -3,6 +3,7 @@ package dev.cairn.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.memory.MemoryUse;
 import dev.cairn.simulation.plan.ExtraLoad;
 import dev.cairn.testing.Seed;
 import java.util.ArrayList;
@@ -59,6 +60,7 @@ class SimulationTest {
         assertThat(outcomes).anyMatch(outcome -> outcome.refusals() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.alarms() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.quotaRefusals() > 0);
+        assertThat(outcomes).flatMap(Simulation.Outcome::overdrawn).contains(MemoryUse.LOG, MemoryUse.STORE);
         assertThat(outcomes).anyMatch(outcome -> outcome.renewals() > 100);
         assertThat(outcomes).anyMatch(outcome -> outcome.locks() > 1);
         assertThat(outcomes).allMatch(outcome -> outcome.told() > 0);
