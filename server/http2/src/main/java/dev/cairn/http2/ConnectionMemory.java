@@ -73,7 +73,7 @@ public final class ConnectionMemory {
     private long ratedBytes;
     private int ratedChecks;
     private boolean checkScheduled;
-    private boolean closed;
+    private volatile boolean closed;
 
     ConnectionMemory(
             PortMemory port, @Nullable SocketAddress client, Executor eventLoop, Executor timer, Runnable disconnect) {
@@ -152,6 +152,10 @@ public final class ConnectionMemory {
     }
 
     void report(OverloadListener.Loss loss) {
+        if (closed) {
+            // The last frames of a client may be handled after its connection has ended. Memory is not the reason then.
+            return;
+        }
         long admitted = receiving.grantedBytes() + decoding.grantedBytes();
         port.report(loss, client, streams.bytes() + requests.bytes() + responses.bytes() + admitted);
     }
