@@ -25,7 +25,7 @@ class CipherLoadingTest {
     @CsvSource(textBlock = """
             # option,                  loaded, warnings
             -Djava.io.tmpdir=/proc,    true,   0
-            -Dcairn.ciphers=jdk,       false,  0
+            -Dcairn.ciphers=JDK,       false,  0
             -Djava.library.path=/proc, false,  1
             """)
     void shouldServeTls(String option, boolean loaded, int warnings) throws Exception {

@@ -44,12 +44,13 @@ public final class ProcessTls {
 
     /**
      * Like {@link #claimProcess}, for a member or proxy. Its TLS uses native ciphers, unless the system property
-     * {@code cairn.ciphers} is {@code jdk}.
+     * {@code cairn.ciphers} is set.
      */
     public static void claimServerProcess() {
         claimProcess();
         NativeCiphers.configureProcess();
-        nativeWanted = !"jdk".equals(System.getProperty("cairn.ciphers"));
+        // Any value counts, so that a misspelt "jdk" does not bypass the providers that the operator requires.
+        nativeWanted = System.getProperty("cairn.ciphers") == null;
     }
 
     static boolean isOwnProcess() {
