@@ -2,12 +2,12 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.member.api.Completion;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.rpc.WaitingReads;
-import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -43,12 +43,13 @@ final class WaitingReadsScenario {
             int read = i;
             ExecutorService loop = loops.get(schedule.below(loops.size()));
             long bytes = account.limit() / (1 + schedule.below(2));
-            loop.execute(() -> waiting.run(new UnusedCall(), loop, () -> {
-                ResponseShare share = ResponseShare.of(account);
-                share.take(bytes);
-                answered.add(read);
-                loop.execute(share::close);
-            }));
+            Completion<ResponseShare> answer = Completion.of(
+                    share -> {
+                        answered.add(read);
+                        loop.execute(share::close);
+                    },
+                    error -> Explorer.report("read " + read, error.asException()));
+            loop.execute(() -> waiting.reserve(bytes, loop, answer));
         }
         schedule.awaitIdle();
         for (int i = 0; i < READS && !lateRounds.isEmpty(); i++) {
@@ -69,19 +70,5 @@ final class WaitingReadsScenario {
         } else {
             lateRounds.add(round);
         }
-    }
-
-    /** The attempts record their answers themselves, so this call only reports a refusal. */
-    private static final class UnusedCall implements StreamObserver<Void> {
-        @Override
-        public void onNext(Void response) {}
-
-        @Override
-        public void onError(Throwable refusal) {
-            Explorer.report("call", refusal);
-        }
-
-        @Override
-        public void onCompleted() {}
     }
 }

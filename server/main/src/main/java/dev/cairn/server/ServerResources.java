@@ -19,6 +19,8 @@ import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.member.repair.Supervisor;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
+import dev.cairn.rpc.WaitingReads;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.rpc.WatchService;
 import dev.cairn.storage.directory.DataDirectory;
@@ -47,6 +49,7 @@ final class ServerResources {
 
     final ThreadOwner threadOwner;
     final WorkerPools pools;
+    final WaitingReads waitingReads;
     final MemberThreads threads;
     final TokenProvider tokens;
     final PeerLinks peers;
@@ -89,6 +92,7 @@ final class ServerResources {
         bucket = ScheduledBackups.openBucket(config);
         threadOwner = host.loops().threads();
         pools = new WorkerPools(threadOwner);
+        waitingReads = new WaitingReads(memory.account(MemoryUse.RESPONSES), pools.readers);
         threads = new MemberThreads(host.loops(), alone, host.onFailure());
         StorageMeter storageMeter = new StorageMeter(metrics);
         tokens = TokenProviders.open(config, random, host.skippedNanos(), this::isBesideEtcd);

@@ -10,7 +10,6 @@ import dev.cairn.rpc.CallerProposer;
 import dev.cairn.rpc.KvService;
 import dev.cairn.rpc.LeaseService;
 import dev.cairn.rpc.TracedProposer;
-import dev.cairn.rpc.WaitingReads;
 import dev.cairn.rpc.WatchService;
 import dev.cairn.telemetry.metrics.Metrics;
 import io.grpc.ServerServiceDefinition;
@@ -30,7 +29,6 @@ record StoreServices(
         Metrics metrics = resources.metrics;
         Proposer proposer =
                 TracedProposer.of(resources.tracing, new CallerProposer(replication.internalProposer(), access));
-        var waiting = new WaitingReads(stateMachine.store().responseMemory(), resources.pools.readers);
         var kv = new KvService(
                 stateMachine.store(),
                 proposer,
@@ -39,7 +37,7 @@ record StoreServices(
                 access,
                 stateMachine.headers(),
                 resources.pools.readers,
-                waiting,
+                resources.waitingReads,
                 resources.host.loops().decoders(),
                 resources.config.maxTxnOps(),
                 resources.config.maxRequestBytes());
@@ -56,7 +54,7 @@ record StoreServices(
                 access,
                 replication::nextId,
                 resources.pools.readers,
-                waiting);
+                resources.waitingReads);
         return new StoreServices(kv.bind(), watch.bind(), lease.bind(), proposer);
     }
 }

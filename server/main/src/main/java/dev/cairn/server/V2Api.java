@@ -10,6 +10,7 @@ import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.rpc.WaitingReads;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.Caller;
@@ -48,6 +49,7 @@ final class V2Api implements Extension {
 
     private final MemberStatus status;
     private final MvccStore keys;
+    private final WaitingReads waitingReads;
     private final Executor readers;
     private final AuditLog audit;
     private final LocalCalls.Services services;
@@ -59,6 +61,7 @@ final class V2Api implements Extension {
     V2Api(ServerResources resources, MemberCore core, ClientServices v3, AdminHandlers.Users users) {
         audit = resources.audit;
         readers = resources.pools.readers;
+        waitingReads = resources.waitingReads;
         Metrics metrics = resources.metrics;
         Replication replication = core.replication();
         status = replication.status();
@@ -123,6 +126,6 @@ final class V2Api implements Extension {
         Caller.inContext(root)
                 .withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended))
                 .run(() -> calls[0] = services.ofCurrentCaller());
-        return new MemberV3Store(calls[0], status, executor, readers, audit, keys.responseMemory());
+        return new MemberV3Store(calls[0], status, executor, readers, audit, waitingReads);
     }
 }

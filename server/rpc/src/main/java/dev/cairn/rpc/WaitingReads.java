@@ -1,10 +1,12 @@
 package dev.cairn.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.proto.EtcdError;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -41,23 +43,26 @@ public final class WaitingReads {
     private static final long POLL_MILLIS = 10;
 
     /** Builds a response and answers the call. After an exception, it holds nothing and may run again. */
-    public interface Attempt {
+    interface Attempt {
         void run() throws KvException;
     }
 
     private static final class Read {
-        final StreamObserver<?> call;
+        final Completion<?> call;
+
+        /** Runs an attempt on the current thread, so that an unexpected exception ends only its call. */
+        final Executor guard;
+
         final @Nullable Object connection;
         final Attempt attempt;
         long neededBytes;
         long sinceNanos;
 
-        Read(StreamObserver<?> call, @Nullable Object connection, Attempt attempt, long neededBytes, long sinceNanos) {
+        Read(Completion<?> call, Executor guard, @Nullable Object connection, Attempt attempt) {
             this.call = call;
+            this.guard = guard;
             this.connection = connection;
             this.attempt = attempt;
-            this.neededBytes = neededBytes;
-            this.sinceNanos = sinceNanos;
         }
     }
 
@@ -91,16 +96,30 @@ public final class WaitingReads {
         this.clock = clock;
     }
 
-    MemoryAccount account() {
+    public MemoryAccount account() {
         return account;
     }
 
     /**
-     * Runs the attempt now, and again later if other responses hold the memory that it needs.
+     * Takes the bytes when they fit, for a read that runs in several steps. The receiver must close the share.
      *
      * @param connection equal for all calls of one connection
      */
-    public void run(StreamObserver<?> call, @Nullable Object connection, Attempt attempt) {
+    public void reserve(long bytes, @Nullable Object connection, Completion<ResponseShare> reserved) {
+        Attempt attempt = () -> {
+            ResponseShare share = ResponseShare.of(account);
+            share.take(bytes);
+            reserved.complete(share);
+        };
+        try {
+            attempt.run();
+        } catch (KvException e) {
+            enqueue(new Read(reserved, Runnable::run, connection, attempt), e);
+        }
+    }
+
+    /** Runs the attempt now, and again later if other responses hold the memory that it needs. */
+    void run(StreamObserver<?> call, @Nullable Object connection, Attempt attempt) {
         try {
             attempt.run();
         } catch (KvException e) {
@@ -110,12 +129,19 @@ public final class WaitingReads {
 
     /** Repeats a failed read if waiting for memory can help. Otherwise ends its call with the error. */
     void retryOrRefuse(StreamObserver<?> call, @Nullable Object connection, KvException failure, Attempt attempt) {
+        Completion<?> refusals = Calls.continuing(call, answered -> {});
+        enqueue(new Read(refusals, work -> Calls.run(call, work), connection, attempt), failure);
+    }
+
+    private void enqueue(Read read, KvException failure) {
         if (isFinal(failure)) {
-            Calls.refuse(call, EtcdErrors.of(failure));
+            read.call.fail(EtcdErrors.of(failure));
             return;
         }
+        read.neededBytes = failure.neededBytes();
+        read.sinceNanos = clock.nanos();
         synchronized (lock) {
-            arrived.add(new Read(call, connection, attempt, failure.neededBytes(), clock.nanos()));
+            arrived.add(read);
             if (polling) {
                 return;
             }
@@ -150,9 +176,9 @@ public final class WaitingReads {
     private boolean endIfOver(Read read, long room) {
         boolean late = read.neededBytes > room && clock.nanos() - read.sinceNanos >= TIMEOUT_NANOS;
         if (late) {
-            Calls.refuse(read.call, EtcdError.RESPONSE_TOO_LARGE);
+            read.call.fail(EtcdError.RESPONSE_TOO_LARGE);
         }
-        return late || Calls.isCancelled(read.call);
+        return late || read.call.isAbandoned();
     }
 
     private void submit(Read read) {
@@ -161,7 +187,7 @@ public final class WaitingReads {
         } catch (RejectedExecutionException e) {
             waiting.remove(read);
             afterPause.execute(this::round);
-            Calls.refuse(read.call, EtcdError.TOO_MANY_REQUESTS);
+            read.call.fail(EtcdError.TOO_MANY_REQUESTS);
         }
     }
 
@@ -169,7 +195,7 @@ public final class WaitingReads {
         int position = waiting.indexOf(read);
         waiting.remove(position);
         try {
-            Calls.run(read.call, () -> attempt(read, position));
+            read.guard.execute(() -> attempt(read, position));
         } finally {
             round();
         }
@@ -184,7 +210,7 @@ public final class WaitingReads {
             waiting.sort(Comparator.comparing(other -> Objects.equals(other.connection, read.connection)));
         } catch (KvException e) {
             if (isFinal(e)) {
-                Calls.refuse(read.call, EtcdErrors.of(e));
+                read.call.fail(EtcdErrors.of(e));
             } else {
                 read.neededBytes = Math.max(read.neededBytes, e.neededBytes());
                 waiting.add(position, read);

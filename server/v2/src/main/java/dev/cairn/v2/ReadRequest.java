@@ -26,13 +26,15 @@ final class ReadRequest {
     }
 
     CompletionStage<Reply> read() {
-        attempts++;
         boolean linearizable = request.quorum() && request.method().equals("GET");
         return LookupResult.lookUp(v3, request.path(), linearizable)
                 .thenCompose(this::found)
                 .handle((reply, failure) -> {
-                    if (V3Failure.isOf(failure, V3Failure.Kind.COMPACTED) && attempts < ATTEMPTS_MAX) {
+                    if (V3Failure.isOf(failure, V3Failure.Kind.COMPACTED) && ++attempts < ATTEMPTS_MAX) {
                         return read();
+                    }
+                    if (V3Failure.isOf(failure, V3Failure.Kind.NO_ROOM)) {
+                        return v3.awaitRoom().thenCompose(room -> read());
                     }
                     return failure == null
                             ? CompletableFuture.completedFuture(reply)

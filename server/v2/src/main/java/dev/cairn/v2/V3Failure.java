@@ -12,6 +12,8 @@ public final class V3Failure extends RuntimeException {
         COMPACTED,
         LEASE_NOT_FOUND,
         TOO_LARGE,
+        /** Other responses hold the memory. See {@link V3Store#awaitRoom}. */
+        NO_ROOM,
         QUOTA_EXCEEDED,
         /** Refused for another reason. As after the ones above, nothing was written. */
         REFUSED,

@@ -45,9 +45,18 @@ public interface V3Store {
     /**
      * Reserves memory for data from the store that is kept until the request has been answered.
      *
-     * @throws V3Failure TOO_LARGE if not enough memory is available
+     * @throws V3Failure NO_ROOM if the bytes do not fit now
      */
     void hold(long bytes);
+
+    /**
+     * Releases what is held, and waits until it would fit together with the bytes that {@link #hold} has refused. The
+     * caller drops its data, and reads it again afterwards. Fails with TOO_LARGE if waiting does not help.
+     */
+    CompletionStage<?> awaitRoom();
+
+    /** The client has disconnected, so a wait for room need not complete. */
+    default void abandon() {}
 
     /** Releases the reserved memory: the response was sent, or the client disconnected. Idempotent. */
     void release();

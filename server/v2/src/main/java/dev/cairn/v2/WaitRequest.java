@@ -134,18 +134,23 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
 
     /** The reply waits for the watcher, because a refusal cannot be reported once the status 200 has been sent. */
     private CompletionStage<Reply> createWatcher() {
+        watchFrom(from);
+        return created;
+    }
+
+    private void watchFrom(long revision) {
         // The range also includes siblings whose names sort in between; they are filtered out later.
         V3Store.Watch open = v3.watch(
                 WatchCreateRequest.newBuilder()
                         .setKey(request.path().isEmpty() ? Layout.directory("") : Layout.file(request.path()))
                         .setRangeEnd(Layout.directoryEnd(request.path()))
-                        .setStartRevision(from)
+                        .setStartRevision(revision)
                         .setPrevKv(true)
                         .build(),
                 this);
         watch = open;
+        requested = true;
         open.next();
-        return created;
     }
 
     private void refuse(V3Failure cause) {
@@ -169,6 +174,10 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         ended = true;
         revisions.clear();
         v3.release();
+        cancelWatch();
+    }
+
+    private void cancelWatch() {
         V3Store.Watch open = watch;
         watch = null;
         if (open != null) {
@@ -190,8 +199,18 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
             }
             return;
         }
-        if (response.getCanceled() || response.getCompactRevision() != 0 || !reserve(response.getSerializedSize())) {
+        if (response.getCanceled() || response.getCompactRevision() != 0) {
             end();
+            return;
+        }
+        if (response.getCreated() && watch != null) {
+            // The watcher was created again. Its first events need the room that was awaited.
+            requested = true;
+            watch.next();
+            return;
+        }
+        if (!reserve(response.getSerializedSize())) {
+            watchAgainWithRoom(response.getEvents(0).getKv().getModRevision());
             return;
         }
         long revision = 0;
@@ -207,7 +226,21 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         proceed();
     }
 
-    /** An event is held as received, as text and as encoded. Without room, the wait ends and its client asks again. */
+    /** The events stay in the store meanwhile. If they can never fit, the wait ends and its client asks again. */
+    private void watchAgainWithRoom(long revision) {
+        cancelWatch();
+        v3.awaitRoom().whenComplete((room, failure) -> {
+            if (ended) {
+                v3.release();
+            } else if (failure != null) {
+                end();
+            } else {
+                watchFrom(revision);
+            }
+        });
+    }
+
+    /** An event is held as received, as text and as encoded. */
     private boolean reserve(int bytes) {
         try {
             if (bytes > FREE_BYTES) {

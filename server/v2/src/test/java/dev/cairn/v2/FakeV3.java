@@ -94,6 +94,9 @@ final class FakeV3 implements V3Store {
 
     long held;
 
+    /** What other responses hold until this one has waited for room. */
+    long heldByOthers;
+
     /** Longer responses are rejected. */
     int rangeBytesMax = Integer.MAX_VALUE;
 
@@ -287,9 +290,22 @@ final class FakeV3 implements V3Store {
     @Override
     public void hold(long bytes) {
         held += bytes;
-        if (held > heldMax) {
-            throw new V3Failure(V3Failure.Kind.TOO_LARGE, "too much");
+        if (held + heldByOthers > heldMax) {
+            throw new V3Failure(V3Failure.Kind.NO_ROOM, "not now");
         }
+    }
+
+    @Override
+    public CompletionStage<?> awaitRoom() {
+        long needed = held;
+        release();
+        return later(() -> {
+            if (needed > heldMax) {
+                throw new V3Failure(V3Failure.Kind.TOO_LARGE, "too much");
+            }
+            heldByOthers = 0;
+            return needed;
+        });
     }
 
     @Override

@@ -172,7 +172,29 @@ class KeysApiTest {
     }
 
     @Test
-    void shouldEndAWaitWhoseEventHasNoRoom() {
+    void shouldReadAndDeliverLongValuesWhenOtherResponsesHaveMadeRoom() {
+        String value = "v".repeat(70_000);
+        Session.Heard stream = v2.await("/d/a?wait=true&stream=true");
+        v2.put("/d/a", "value=1");
+        v2.store.run();
+        v2.store.heldMax = 1 << 20;
+        v2.store.heldByOthers = v2.store.heldMax;
+        v2.put("/d/a", "value=" + value);
+        v2.store.run();
+        v2.put("/d/a", "value=3" + value);
+        v2.store.run();
+        assertThat(stream.events).hasSize(3);
+        assertThat(stream.events.get(1)).contains("\"value\":\"" + value);
+        assertThat(v2.store.openWatches()).isOne();
+
+        for (String target : List.of("/d/a", "/d")) {
+            v2.store.heldByOthers = v2.store.heldMax;
+            assertThat(v2.get(target)).startsWith("200").contains(value);
+        }
+    }
+
+    @Test
+    void shouldEndAWaitWhoseEventCanNeverFit() {
         Session.Heard next = v2.await("/a?wait=true");
         v2.store.heldMax = 100_000;
         v2.put("/a", "value=" + "v".repeat(50_000));

@@ -151,6 +151,11 @@ final class ModelCluster {
         }
 
         @Override
+        public CompletionStage<?> awaitRoom() {
+            return store.awaitRoom();
+        }
+
+        @Override
         public void release() {
             store.release();
         }

@@ -91,6 +91,7 @@ public final class KeyHandlers {
 
     private CompletionStage<HttpResponse> serve(KeyRequest asked, HttpConnection connection, CompletionStage<?> lost) {
         V3Store v3 = store.apply(connection.eventLoop());
+        lost.thenRun(v3::abandon);
         return keys.serve(asked, v3).handle((reply, failure) -> {
             if (failure != null) {
                 v3.release();

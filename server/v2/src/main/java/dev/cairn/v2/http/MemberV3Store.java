@@ -4,7 +4,8 @@ import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.member.api.MemberStatus;
-import dev.cairn.memory.MemoryAccount;
+import dev.cairn.member.api.Completion;
+import dev.cairn.rpc.WaitingReads;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.ResponseShare;
@@ -47,13 +48,20 @@ public final class MemberV3Store implements V3Store {
     /** The maximum length of a response with more than one key. */
     private static final int PAGE_BYTES_MAX = 4 << 20;
 
-    private final MemoryAccount responses;
-    private final ResponseShare held;
+    private final WaitingReads waiting;
     private final MemberCalls calls;
     private final MemberStatus status;
     private final Executor callbacks;
     private final Executor readers;
     private final AuditLog audit;
+
+    private ResponseShare held;
+
+    /** The part of {@link #held} that was awaited and is not used yet. */
+    private long unusedBytes;
+
+    private long neededBytes;
+    private volatile boolean abandoned;
 
     /**
      * @param callbacks runs the callbacks of the calls
@@ -65,9 +73,9 @@ public final class MemberV3Store implements V3Store {
             Executor callbacks,
             Executor readers,
             AuditLog audit,
-            MemoryAccount responses) {
-        this.responses = responses;
-        this.held = ResponseShare.urgent(responses);
+            WaitingReads waiting) {
+        this.waiting = waiting;
+        this.held = ResponseShare.of(waiting.account());
         this.audit = audit;
         this.calls = calls;
         this.status = status;
@@ -77,7 +85,7 @@ public final class MemberV3Store implements V3Store {
 
     @Override
     public CompletionStage<RangeResponse> range(RangeRequest request) {
-        ResponseShare memory = ResponseShare.urgent(responses);
+        ResponseShare memory = ResponseShare.urgent(waiting.account());
         int bytesMax = request.getLimit() == 1 ? Integer.MAX_VALUE : PAGE_BYTES_MAX;
         MethodDescriptor<RangeRequest, Optional<RangeResponse>> method = KVGrpc.getRangeMethod().toBuilder(
                         KVGrpc.getRangeMethod().getRequestMarshaller(), new BoundedMarshaller(bytesMax, memory))
@@ -200,15 +208,42 @@ public final class MemberV3Store implements V3Store {
     @Override
     public void hold(long bytes) {
         try {
-            held.take(bytes);
+            held.take(Math.max(0, bytes - unusedBytes));
+            unusedBytes = Math.max(0, unusedBytes - bytes);
         } catch (KvException e) {
-            throw tooLarge();
+            neededBytes = e.neededBytes();
+            throw new V3Failure(V3Failure.Kind.NO_ROOM, EtcdError.RESPONSE_TOO_LARGE.message());
         }
+    }
+
+    @Override
+    public CompletionStage<?> awaitRoom() {
+        release();
+        CompletableFuture<ResponseShare> room = new CompletableFuture<>();
+        // All requests of v2 share one turn.
+        waiting.reserve(
+                neededBytes,
+                MemberV3Store.class,
+                Completion.of(room::complete, error -> room.completeExceptionally(tooLarge()), () -> abandoned));
+        return room.whenCompleteAsync(
+                (share, failure) -> {
+                    if (failure == null) {
+                        held = share;
+                        unusedBytes = neededBytes;
+                    }
+                },
+                callbacks);
+    }
+
+    @Override
+    public void abandon() {
+        abandoned = true;
     }
 
     @Override
     public void release() {
         held.close();
+        unusedBytes = 0;
     }
 
     @Override
