@@ -9,8 +9,6 @@ import dev.cairn.watch.Watcher.State;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,13 +27,13 @@ public final class WatchStream {
     private static final long AUTOMATIC_WATCH_ID = 0;
 
     /** The heap of a watcher of one key with its entries in the indexes, without the bytes of the key. */
-    public static final int WATCHER_BYTES = 272;
+    public static final int WATCHER_BYTES = 224;
 
     /** What a watcher of an interval takes in addition, without the bytes of its end. */
     private static final int INTERVAL_BYTES = 64;
 
     /** The heap of a stream and its backlog. Each waiting lock and each wait of the v2 API has its own. */
-    private static final int STREAM_BYTES = 1536;
+    private static final int STREAM_BYTES = 1664;
 
     private static final long NO_TICK = Long.MAX_VALUE;
 
@@ -55,8 +53,7 @@ public final class WatchStream {
     private final Backlog backlog;
     private final ConfinementCheck confinement = new ConfinementCheck();
 
-    /** A tree, because a hash table would keep its size after the watchers are cancelled. */
-    private final Map<Long, Watcher> watchers = new TreeMap<>();
+    private final IdTable<Watcher> watchers = new IdTable<>(watcher -> watcher.id);
 
     private long nextId;
     private long watcherBytes;
@@ -249,16 +246,16 @@ public final class WatchStream {
         }
         long id = request.getWatchId();
         if (id == AUTOMATIC_WATCH_ID) {
-            while (watchers.containsKey(nextId)) {
+            while (watchers.hasId(nextId)) {
                 nextId++;
             }
             id = nextId++;
-        } else if (watchers.containsKey(id)) {
+        } else if (watchers.hasId(id)) {
             refuse(DUPLICATE_ID);
             return;
         }
         Watcher watcher = new Watcher(id, backlog, range, request);
-        watchers.put(id, watcher);
+        watchers.add(watcher);
         watcherBytes += bytesOf(range);
         hub.counters().watchers.incrementAndGet();
         long current = hub.publisher().add(watcher);
@@ -279,7 +276,7 @@ public final class WatchStream {
     }
 
     private void cancel(long id) {
-        Watcher watcher = watchers.remove(id);
+        Watcher watcher = watchers.removeId(id);
         if (watcher == null) {
             return;
         }
@@ -305,7 +302,7 @@ public final class WatchStream {
      */
     private boolean promiseProgress() {
         long revision = hub.log().currentRevision();
-        if (!backlog.inSync(watchers.values(), revision)) {
+        if (!backlog.inSync(watchers, revision)) {
             return false;
         }
         progress.addLast(revision);
@@ -326,7 +323,7 @@ public final class WatchStream {
 
     private void progressChanged() {
         backlog.awaitProgress(owesProgress || !progress.isEmpty());
-        backlog.moveFence(progress.isEmpty() ? Backlog.NO_FENCE : progress.getFirst(), watchers.values());
+        backlog.moveFence(progress.isEmpty() ? Backlog.NO_FENCE : progress.getFirst(), watchers);
     }
 
     private void tick() {
@@ -347,7 +344,7 @@ public final class WatchStream {
             return;
         }
         tickRevision = NO_TICK;
-        for (Watcher watcher : watchers.values()) {
+        for (Watcher watcher : watchers) {
             if (watcher.wantsProgress) {
                 if (watcher.idle) {
                     backlog.queueProgress(watcher, published);
@@ -417,7 +414,7 @@ public final class WatchStream {
         if (!progress.isEmpty() || promiseProgress()) {
             long revision = progress.getFirst();
             Delivery delivery = revision <= hub.publisher().published()
-                    ? backlog.deliveryUpTo(watchers.values(), revision)
+                    ? backlog.deliveryUpTo(watchers, revision)
                     : Delivery.PENDING;
             if (delivery == Delivery.DONE) {
                 progress.removeFirst();
@@ -593,7 +590,7 @@ public final class WatchStream {
             return;
         }
         closed = true;
-        List<Watcher> all = new ArrayList<>(watchers.values());
+        List<Watcher> all = new ArrayList<>(watchers);
         watchers.clear();
         watcherBytes = 0;
         for (int begin = 0; begin < all.size(); begin += limits.removalsMax()) {
