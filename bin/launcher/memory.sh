@@ -5,10 +5,9 @@
 default_heap() {
     # A quarter of the memory. The upper bound limits the pause of a full collection.
     heap=$((memory > 8192 ? 2048 : memory / 4))
-    # The limits for requests follow the heap. A small member gets more, so that it refuses little that etcd accepts.
-    [ "$heap" -ge 512 ] || heap=$((memory * 3 / 8 > 512 ? 512 : memory * 3 / 8))
-    # The JVM needs about 64 MiB besides the heap. Half of the rest is left for buffers and the page cache.
-    [ "$memory" -ge 256 ] || heap=$((memory < 96 ? 16 : (memory - 64) / 2))
+    # The limits for clients follow the heap, so a small member gets more, up to 512 MiB. The JVM needs at least 64 MiB
+    # besides the heap. Half of the rest is left for compiled code, buffers and the page cache.
+    [ "$heap" -ge 512 ] || heap=$((memory < 96 ? 16 : memory > 1088 ? 512 : (memory - 64) / 2))
 }
 
 # The JVM knows the limits of containers and services. Sets "millicores" if there is a CPU quota, and "mib" to the

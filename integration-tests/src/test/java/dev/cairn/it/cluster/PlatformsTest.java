@@ -87,10 +87,10 @@ class PlatformsTest {
                 "CAIRN_JAVA_OPTS",
                 "-XX:+DisplayVMOutputToStdout -XX:+PrintCommandLineFlags -version");
         for (String variable : List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")) {
-            assertHeap(192, run(variables, variable + "=-XX:MaxRAM=512m"));
+            assertHeap(224, run(variables, variable + "=-XX:MaxRAM=512m"));
         }
         String print = "CAIRN_JAVA_OPTS=" + variables.get("CAIRN_JAVA_OPTS");
-        assertHeap(192, run(variables, print.replace("-version", "-XX:MaxRAM=512m -version")));
+        assertHeap(224, run(variables, print.replace("-version", "-XX:MaxRAM=512m -version")));
         assertHeap(768, run(variables, print.replace("-version", "-XX:MaxRAM=1g -XX:MaxRAMPercentage=75 -version")));
         assertThat(run(variables, "JDK_JAVA_OPTIONS=-XX:MaxRAM=much").exit()).isNotZero();
     }

@@ -73,8 +73,8 @@ class JvmOptionsTest {
             # memory, cores, heap, collector, highest compiler, may create the class cache
             128m,     2,     32,   Serial,    1, false
             256m,     2,     96,   Serial,    4, false
-            512m,     2,     192,  Serial,    4, false
-            1g,       8,     384,  Serial,    4, true
+            512m,     2,     224,  Serial,    4, false
+            1g,       8,     480,  Serial,    4, true
             1536m,    2,     512,  Serial,    4, true
             4g,       2,     1024, Serial,    4, true
             16g,      16,    2048, Serial,    4, true
@@ -97,7 +97,7 @@ class JvmOptionsTest {
     void shouldFollowTheLimitOfItsControlGroup() throws IOException {
         String limit = String.valueOf(512 << 20);
         Command.Result result = printWithLimit("memory", "memory.limit_in_bytes", limit, limit);
-        assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(192);
+        assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(224);
     }
 
     @ParameterizedTest
@@ -240,7 +240,7 @@ class JvmOptionsTest {
     void shouldRecognizeOptionsInQuotes() {
         Command.Result result = print("JDK_JAVA_OPTIONS", "\"-XX:+UseG1GC\" '-XX:MaxRAM=512m'");
         assertThat(flag(result, "UseG1GC")).isEqualTo("true");
-        assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(192);
+        assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(224);
     }
 
     @Test
