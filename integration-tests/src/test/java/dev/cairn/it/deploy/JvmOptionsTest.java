@@ -187,7 +187,7 @@ class JvmOptionsTest {
     @ParameterizedTest
     @CsvSource({"' --version', etcd Version", "' --help', --data-dir", "utl version, etcdutl version"})
     void shouldPrintVersionAndHelpInAPodThatHasNoRoomForATool(String command, String text) throws IOException {
-        Command.Result result = runInPod(2, 470, 0, command, "-XX:+PrintFlagsFinal");
+        Command.Result result = runInPod(2, 470, 0, command, "-XX:+PrintFlagsFinal -XX:-DisplayVMOutputToStderr");
         assertThat(result.exit()).as(result.err()).isZero();
         assertThat(result.out() + result.err()).contains(text);
         assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(8);
