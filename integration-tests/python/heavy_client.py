@@ -4,7 +4,8 @@ import asyncio
 import json
 import os
 import sys
-from collections import Counter
+from collections import Counter, deque
+from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
@@ -16,7 +17,12 @@ from etcd.etcdserverpb.rpc_pb2_grpc import KVStub, LeaseStub, WatchStub
 
 EXIT_WRONG = 1
 EXIT_REFUSED = 3
+EXIT_LEASE_LOST = 4
 BATCH = 100
+
+# The renewal of all leases should take at most this many steps of this length.
+RENEWAL_STEPS = 10
+RENEWAL_STEP_SECONDS = 0.2
 
 
 @dataclass(frozen=True)
@@ -54,7 +60,6 @@ class Client:
         self.job = job
         self.kv = KVStub(channel)
         self.lease = LeaseStub(channel)
-        self.renewals = self.lease.LeaseKeepAlive()
         self.watches = WatchStub(channel).Watch()
         self.noise = Path("noise").read_bytes()
         self.lease_ids: list[int] = []
@@ -68,7 +73,7 @@ class Client:
     async def run(self) -> None:
         job = self.job
         async with asyncio.TaskGroup() as tasks:
-            renewing = [tasks.create_task(self.send_renewals()), tasks.create_task(self.read_renewals())]
+            renewing = tasks.create_task(self.renew_leases())
             watching = tasks.create_task(self.read_events())
             for first in range(0, job.leases, BATCH):
                 await asyncio.gather(*map(self.grant, range(first, min(first + BATCH, job.leases))))
@@ -86,27 +91,46 @@ class Client:
                 rpc.RangeRequest(key=key(self.leased, 0), range_end=key(self.leased, job.leases), count_only=True)
             )
             if left.count != job.leases:
-                end(EXIT_REFUSED, f"{left.count} of {job.leases} leases are left")
-            for task in renewing:
-                task.cancel()
+                end(EXIT_LEASE_LOST, f"{left.count} of {job.leases} leases are left")
+            renewing.cancel()
 
     async def grant(self, index: int) -> None:
         lease = await self.lease.LeaseGrant(rpc.LeaseGrantRequest(TTL=self.job.ttl_seconds))
         self.lease_ids.append(lease.ID)
         await self.kv.Put(rpc.PutRequest(key=key(self.leased, index), lease=lease.ID))
 
-    async def send_renewals(self) -> None:
-        while True:
-            interval = asyncio.create_task(asyncio.sleep(self.job.ttl_seconds / 3))
-            for lease_id in self.lease_ids:
-                await self.renewals.write(rpc.LeaseKeepAliveRequest(ID=lease_id))
-            await interval
+    async def renew_leases(self) -> None:
+        async with asyncio.TaskGroup() as tasks:
+            while True:
+                tasks.create_task(self.renew_once(tasks))
+                await asyncio.sleep(self.job.ttl_seconds / 3)
 
-    async def read_renewals(self) -> None:
-        async for response in self.renewals:
+    async def renew_once(self, tasks: asyncio.TaskGroup) -> None:
+        """Renews every lease, on as many streams as that takes.
+
+        grpcio accepts the next message of a stream only when it has passed the last one to the socket. While large
+        requests fill a slow link, one stream therefore carries only a few renewals a second.
+        """
+        due = deque(self.lease_ids)
+        goal_per_step = len(due) / RENEWAL_STEPS
+        streams = 1
+        while due:
+            for _ in range(min(streams, len(due))):
+                tasks.create_task(self.renew_on_one_stream(due))
+            streams *= 4
+            while before := len(due):
+                await asyncio.sleep(RENEWAL_STEP_SECONDS)
+                if before - len(due) < goal_per_step:
+                    break
+
+    async def renew_on_one_stream(self, due: deque[int]) -> None:
+        def requests() -> Iterator[rpc.LeaseKeepAliveRequest]:
+            while due:
+                yield rpc.LeaseKeepAliveRequest(ID=due.popleft())
+
+        async for response in self.lease.LeaseKeepAlive(requests()):
             if response.TTL <= 0:
-                end(EXIT_REFUSED, "a renewed lease has expired")
-        end(EXIT_REFUSED, "the stream of renewals has ended")
+                end(EXIT_LEASE_LOST, "a renewed lease has expired")
 
     async def create_watchers(self) -> None:
         requests = [rpc.WatchCreateRequest(key=key(self.large, 0), range_end=key(self.large, self.job.burst))]

@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	exitWrong   = 1
-	exitRefused = 3
-	batch       = 100
+	exitWrong     = 1
+	exitRefused   = 3
+	exitLeaseLost = 4
+	batch         = 100
 )
 
 type job struct {
@@ -88,7 +89,7 @@ func (c *client) run(ctx context.Context) {
 	left, err := c.etcd.Get(ctx, c.Prefix+"leased/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	check(exitRefused, "count", err)
 	if left.Count != int64(c.Leases) {
-		end(exitRefused, "%d of %d leases are left", left.Count, c.Leases)
+		end(exitLeaseLost, "%d of %d leases are left", left.Count, c.Leases)
 	}
 }
 
@@ -100,7 +101,7 @@ func (c *client) grant(ctx context.Context, index int) {
 	go func() {
 		for range renewals {
 		}
-		end(exitRefused, "a renewed lease was lost")
+		end(exitLeaseLost, "a renewed lease was lost")
 	}()
 	_, err = c.etcd.Put(ctx, key(c.Prefix+"leased/", index), "", clientv3.WithLease(lease.ID))
 	check(exitRefused, "put with a lease", err)

@@ -1,8 +1,10 @@
 package dev.cairn.it.heavy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.cairn.it.heavy.Trial.Outcome;
+import com.google.common.base.Stopwatch;
+import dev.cairn.it.heavy.Outcome.Failure;
 import dev.cairn.it.process.Programs;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
@@ -21,9 +23,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Goal: with 512 MiB or more, Cairn completes every load that etcd completes within the same limit. At any size, it
- * gives no wrong result, stays within the limit, and serves afterwards. Method: the same {@link Load} on both.
+ * gives no wrong result, loses no lease that etcd keeps, stays within the limit, and serves afterwards. Method: a
+ * {@link Load} runs on Cairn. If a client fails, it also runs on etcd, which must {@linkplain Outcome#excuses excuse}
+ * that failure. A seed that needs an excuse is reported as skipped, and fails if all of its clients need one.
  *
- * <p>{@code -Dcairn.heavy.loads=N} sets the number of seeds. After a failure, the logs of all processes are kept.
+ * <p>{@code -Dcairn.heavy.loads=N} sets the number of seeds, and {@code -Dcairn.heavy.etcd=true} runs each on etcd too.
+ * After a failure, the logs of all processes are kept.
  */
 @Tag("cluster")
 @EnabledOnOs(OS.LINUX)
@@ -39,7 +44,7 @@ class HeavyClientsTest {
         completeBriefLoad(Programs.ours());
     }
 
-    /** If the harness did not work with etcd, the comparison would excuse every refusal. */
+    /** If the harness did not work with etcd, the comparison would excuse failures of Cairn. */
     @Test
     @Tag("long")
     @Tag("heavy")
@@ -65,22 +70,32 @@ class HeavyClientsTest {
         Load load = Loads.draw(seed);
         String replay = Seed.replay(seed) + ", logs in " + directory;
         System.out.println("heavy: " + replay + ": " + load);
-        boolean mustComplete = load.memoryMib() >= COMPARED_MIB_MIN
-                && run("etcd", Programs.real("etcd"), load).isComplete();
 
-        Outcome outcome = run("cairn", Programs.ours(), load);
+        Outcome cairn = run("cairn", Programs.ours(), load);
 
-        assertThat(outcome.faults()).as("faults with %s", replay).isEmpty();
-        if (mustComplete) {
-            assertThat(outcome.refusals())
-                    .as("refusals of a load that etcd completes, with %s", replay)
-                    .isEmpty();
+        assertThat(cairn.faults()).as("faults with %s", replay).isEmpty();
+        assertThat(cairn.serversOverLimit())
+                .as("servers over the limit with %s", replay)
+                .isEmpty();
+        List<Failure> failures = cairn.failures().stream()
+                .filter(failure -> load.memoryMib() >= COMPARED_MIB_MIN || failure.kind() != Failure.Kind.REFUSED)
+                .toList();
+        if (!failures.isEmpty() || Boolean.getBoolean("cairn.heavy.etcd")) {
+            Outcome etcd = run("etcd", Programs.real("etcd"), load);
+            assertThat(failures)
+                    .as("failures that etcd must excuse, with %s", replay)
+                    .allMatch(etcd::excuses, "excused");
+            assertThat(failures)
+                    .as("nothing is compared if all clients fail on both, with %s", replay)
+                    .hasSizeLessThan(load.clients().size());
+            assumeTrue(failures.isEmpty(), () -> "Not compared, because etcd fails too: " + failures + ", " + replay);
         }
     }
 
     private Outcome run(String name, Path program, Load load) throws IOException {
+        Stopwatch time = Stopwatch.createStarted();
         Outcome outcome = Trial.run(program, load, directory.resolve(name));
-        System.out.println("heavy: " + name + ": " + outcome);
+        System.out.println("heavy: " + name + " in " + time + ": " + outcome);
         return outcome;
     }
 }

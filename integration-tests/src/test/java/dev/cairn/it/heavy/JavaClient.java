@@ -1,6 +1,7 @@
 package dev.cairn.it.heavy;
 
 import static dev.cairn.it.heavy.Job.BATCH;
+import static dev.cairn.it.heavy.Job.EXIT_LEASE_LOST;
 import static dev.cairn.it.heavy.Job.EXIT_REFUSED;
 import static dev.cairn.it.heavy.Job.EXIT_WRONG;
 import static dev.cairn.it.heavy.Job.LIST_PREFIX;
@@ -71,13 +72,13 @@ final class JavaClient {
         awaitOthers();
         long left = etcd.count(KeyRange.prefix(job.prefix() + "leased/")).join();
         if (left != job.leases()) {
-            end(EXIT_REFUSED, left + " of " + job.leases() + " leases are left");
+            end(EXIT_LEASE_LOST, left + " of " + job.leases() + " leases are left");
         }
     }
 
     private CompletableFuture<?> grant(int index) {
         return etcd.lease().thenCompose(lease -> {
-            lease.lost().thenRun(() -> end(EXIT_REFUSED, "a renewed lease was lost"));
+            lease.lost().thenRun(() -> end(EXIT_LEASE_LOST, "a renewed lease was lost"));
             return etcd.put(key(job.prefix() + "leased/", index), "", lease);
         });
     }

@@ -43,8 +43,11 @@ record Job(
     /** The exit status after a wrong result. */
     static final int EXIT_WRONG = 1;
 
-    /** The exit status after a failed call, a cancelled watcher or a lost lease. No runtime uses it for a crash. */
+    /** The exit status after a failed call or a cancelled watcher. No runtime uses it for a crash. */
     static final int EXIT_REFUSED = 3;
+
+    /** The exit status after the loss of a lease that the client was renewing. */
+    static final int EXIT_LEASE_LOST = 4;
 
     /** The number of simultaneous grants, and of the puts in a transaction. */
     static final int BATCH = 100;

@@ -2,6 +2,7 @@ package dev.cairn.it.heavy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.it.cluster.Group;
+import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.proxy.ProxyProcess;
 import dev.cairn.testing.Ports;
@@ -76,12 +77,16 @@ final class Servers implements Closeable {
         flags.add("--quota-backend-bytes=" + load.quotaBytes());
         // All servers and clients share the cores of one machine, which must not cause an election.
         flags.add("--election-timeout=5000");
+        if (!program.equals(Programs.ours())) {
+            // If a TLS port of etcd also serves HTTP, long responses starve the renewals on the same connection.
+            flags.add("--listen-client-http-urls=http://127.0.0.1:" + Ports.next());
+        }
         member.withVariables(variables).withFlags(group.flags(number, "new", flags.toArray(String[]::new)));
     }
 
     private void follow(int number) {
         members.add(group.member(number));
-        memory.follow("m" + number, group.member(number).pid());
+        memory.follow(memberName(number), group.member(number).pid());
     }
 
     /** Starts the absent member, and waits until it is ready. */
@@ -117,7 +122,7 @@ final class Servers implements Closeable {
         }
         ProxyProcess proxy = ProxyProcess.start(
                 program, "grpc-proxy", directory, Ports.next(), variables, flags.toArray(String[]::new));
-        memory.follow("proxy", proxy.handle().pid());
+        memory.follow(proxyName(route), proxy.handle().pid());
         return proxy;
     }
 
@@ -134,6 +139,20 @@ final class Servers implements Closeable {
 
     ServerProcess leader() {
         return group.member(LEADER);
+    }
+
+    /** The names under which {@link #peaksMib} has the processes that receive the calls of a route. */
+    static List<String> namesOn(Load.Route route) {
+        String member = memberName(route.toFollower() ? FOLLOWER : LEADER);
+        return route.proxied() ? List.of(member, proxyName(route)) : List.of(member);
+    }
+
+    private static String memberName(int number) {
+        return "m" + number;
+    }
+
+    private static String proxyName(Load.Route route) {
+        return (route.tls() ? "tls-" : "") + "proxy-of-" + memberName(route.toFollower() ? FOLLOWER : LEADER);
     }
 
     Map<String, Integer> peaksMib() {

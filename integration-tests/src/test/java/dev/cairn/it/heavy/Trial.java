@@ -7,15 +7,14 @@ import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.Op;
 import dev.cairn.client.Txn;
+import dev.cairn.it.heavy.Outcome.Failure;
 import dev.cairn.it.process.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -30,18 +29,6 @@ final class Trial {
     private static final int FILL_TXN_BYTES = 300_000;
     private static final int BACKLOG_VALUE_BYTES = 7000;
     private static final int BACKLOG_BATCHES_PER_COMPACTION = 8;
-
-    /**
-     * What a trial has found.
-     *
-     * @param refusals what a lack of memory can excuse: failed calls, cancelled watchers and lost leases
-     * @param faults what nothing excuses: wrong results, hangs, alarms, and servers that end or exceed their limit
-     */
-    record Outcome(Map<String, Integer> peaksMib, List<String> refusals, List<String> faults) {
-        boolean isComplete() {
-            return refusals.isEmpty() && faults.isEmpty();
-        }
-    }
 
     private final Load load;
     private final Path directory;
@@ -155,22 +142,24 @@ final class Trial {
     }
 
     private Outcome outcome() {
-        List<String> refusals = new ArrayList<>();
-        for (ClientProcess client : clients) {
-            int status = client.status().orElse(0);
-            if (status != 0) {
-                (status == Job.EXIT_REFUSED ? refusals : faults).add(client.report());
-            } else if (client.isBusy()) {
-                faults.add("a client has not finished: " + client.report());
+        List<Failure> failures = new ArrayList<>();
+        for (int i = 0; i < clients.size(); i++) {
+            ClientProcess process = clients.get(i);
+            Load.Client client = load.clients().get(i);
+            int status = process.status().orElse(0);
+            if (status == Job.EXIT_REFUSED) {
+                failures.add(new Failure(client, Failure.Kind.REFUSED, process.report()));
+            } else if (status == Job.EXIT_LEASE_LOST) {
+                failures.add(new Failure(client, Failure.Kind.LEASE_LOST, process.report()));
+            } else if (status != 0) {
+                faults.add(process.report());
+            } else if (process.isBusy()) {
+                faults.add("a client has not finished: " + process.report());
             }
         }
         if (servers.hasRaisedAlarm()) {
             faults.add("an alarm was raised");
         }
-        Map<String, Integer> peaksMib = servers.peaksMib();
-        if (Collections.max(peaksMib.values()) > load.memoryMib()) {
-            faults.add("a server has exceeded " + load.memoryMib() + " MiB");
-        }
-        return new Outcome(peaksMib, refusals, List.copyOf(faults));
+        return new Outcome(load.memoryMib(), servers.peaksMib(), List.copyOf(failures), List.copyOf(faults));
     }
 }
