@@ -5,7 +5,6 @@ import json
 import os
 import sys
 from collections import Counter, deque
-from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
@@ -124,13 +123,28 @@ class Client:
                     break
 
     async def renew_on_one_stream(self, due: deque[int]) -> None:
-        def requests() -> Iterator[rpc.LeaseKeepAliveRequest]:
-            while due:
-                yield rpc.LeaseKeepAliveRequest(ID=due.popleft())
+        stream = self.lease.LeaseKeepAlive()
 
-        async for response in self.lease.LeaseKeepAlive(requests()):
-            if response.TTL <= 0:
-                end(EXIT_LEASE_LOST, "a renewed lease has expired")
+        # The queue has a True for each request, and a False after the last.
+        expected: asyncio.Queue[bool] = asyncio.Queue()
+
+        async def send() -> None:
+            while due:
+                expected.put_nowait(True)
+                await stream.write(rpc.LeaseKeepAliveRequest(ID=due.popleft()))
+            expected.put_nowait(False)
+
+        async def receive() -> None:
+            while await expected.get():
+                response = await stream.read()
+                if not isinstance(response, rpc.LeaseKeepAliveResponse):
+                    end(EXIT_REFUSED, "a stream of renewals has ended")
+                if response.TTL <= 0:
+                    end(EXIT_LEASE_LOST, "a renewed lease has expired")
+
+        await asyncio.gather(send(), receive())
+        # The stream is not half-closed earlier, because etcd's proxy would then drop its outstanding responses.
+        stream.cancel()
 
     async def create_watchers(self) -> None:
         requests = [rpc.WatchCreateRequest(key=key(self.large, 0), range_end=key(self.large, self.job.burst))]
