@@ -54,6 +54,9 @@ public final class GrpcProxy implements AutoCloseable {
     /** Renewals have their own connections, on which they never queue behind large requests and responses. */
     private final Upstream renewing;
 
+    /** So have watches, whose streams can take all that a member allows one connection. */
+    private final Upstream watching;
+
     private final ResponseMeter meter;
     private final @Nullable Upstream self;
     private final LeaderMonitor leader;
@@ -94,6 +97,7 @@ public final class GrpcProxy implements AutoCloseable {
                 memory.account(MemoryUse.RESPONSES),
                 check -> loop.schedule(check, ResponseTurns.CHECK_MILLIS, TimeUnit.MILLISECONDS)));
         this.renewing = new Upstream(settings.members(), loops, meter);
+        this.watching = new Upstream(settings.members(), loops, meter);
         this.members = new Upstream(settings.members(), loops, meter);
         this.self = settings.self() == null ? null : new Upstream(settings.self(), loops, meter);
         Channel channel = members.channel();
@@ -119,8 +123,8 @@ public final class GrpcProxy implements AutoCloseable {
         MemberList list = new MemberList(channel, settings.advertised(), proxies);
         services = new ArrayList<>();
         services.add(new KvProxy(kv, metrics.proxy, memory.account(MemoryUse.CACHE)).bindService());
-        services.add(new WatchProxy(new WatchHub(channel, loop, namespace, metrics.proxy, memory), kv, leader)
-                .bindService());
+        WatchHub watches = new WatchHub(watching.channel(), loop, namespace, metrics.proxy, memory);
+        services.add(new WatchProxy(watches, kv, leader).bindService());
         services.add(new LeaseProxy(channel, renewals, leader, namespace).bindService());
         services.add(PassThroughService.of(
                 ClusterGrpc.getServiceDescriptor(),
@@ -218,6 +222,7 @@ public final class GrpcProxy implements AutoCloseable {
                                 .map(Member::getClientURLsList)
                                 .flatMap(List::stream));
                         renewing.update(members.endpoints().stream());
+                        watching.update(members.endpoints().stream());
                     }
 
                     @Override
@@ -260,6 +265,7 @@ public final class GrpcProxy implements AutoCloseable {
         leader.close();
         members.close();
         renewing.close();
+        watching.close();
         if (self != null) {
             self.close();
         }

@@ -405,7 +405,8 @@ final class WatchHub {
                     return;
                 }
                 watch = null;
-                if (isFinal(status)) {
+                // A new watcher is refused if the member has no room for it. One that exists keeps trying.
+                if (isFinal(status) || (header == null && status.getCode() == Status.Code.RESOURCE_EXHAUSTED)) {
                     WatchResponse end = WatchResponse.newBuilder()
                             .setHeader(header == null ? ResponseHeader.getDefaultInstance() : header)
                             .setCreated(true)

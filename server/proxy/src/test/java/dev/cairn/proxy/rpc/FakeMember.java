@@ -12,6 +12,7 @@ import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.proto.mvccpb.KeyValue;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -22,7 +23,11 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -36,6 +41,9 @@ final class FakeMember implements AutoCloseable {
     private final Server server;
     private final BlockingQueue<Watch> watches = new LinkedBlockingQueue<>();
     private final BlockingQueue<Watch> leaderWatches = new LinkedBlockingQueue<>();
+
+    /** For each method, the addresses of the connections that have called it. */
+    final Map<String, Set<SocketAddress>> connections = new ConcurrentHashMap<>();
 
     /** A watch opened by the proxy. */
     record Watch(WatchCreateRequest request, String token, StreamObserver<WatchResponse> answers) {
@@ -62,6 +70,11 @@ final class FakeMember implements AutoCloseable {
                     @Override
                     public <Q, A> ServerCall.Listener<Q> interceptCall(
                             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                        connections
+                                .computeIfAbsent(
+                                        call.getMethodDescriptor().getBareMethodName(),
+                                        method -> ConcurrentHashMap.newKeySet())
+                                .add(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
                         String token = headers.get(TOKEN);
                         Context context = Context.current().withValue(CALLER, token == null ? "" : token);
                         return Contexts.interceptCall(context, call, headers, next);

@@ -223,6 +223,25 @@ class GrpcProxyTest {
     }
 
     @Test
+    void shouldRefuseOnlyNewWatchersWhenTheMemberHasNoRoomForStreams() throws Exception {
+        start(false);
+        Client established = new Client().watch(0);
+        FakeMember.Watch first = member().nextWatch();
+        first.created(10);
+        assertThat(established.next().getCreated()).isTrue();
+        assertThat(member().connections.get("Watch"))
+                .as("watches must not use up the connection of other calls")
+                .anyMatch(connection -> !member().connections.get("Range").contains(connection));
+
+        Status noRoom = Status.RESOURCE_EXHAUSTED.withDescription("no room");
+        first.fail(noRoom);
+        member().nextWatch().created(10);
+        Client refused = new Client().watch(1);
+        member().nextWatch().fail(noRoom);
+        assertThat(refused.next().getCancelReason()).isEqualTo("no room");
+    }
+
+    @Test
     void shouldNotTellProgressBelowWhatAWatcherHasSeen() throws Exception {
         start(false);
         Client first = new Client().watch(5);
