@@ -9,9 +9,11 @@ import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
@@ -21,12 +23,16 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A member serves a stream in order, and a follower asks the leader for each renewal. So no stream gets a second
  * batch, which would wait behind one that went to a dead leader. And a slow batch keeps handing half of its renewals to
- * a new stream, until each has its own. The first response to a renewal counts, whichever stream brings it.
+ * a new stream, until each has its own or the streams are many. The first response to a renewal counts, whichever stream
+ * brings it.
  */
 final class RenewalStreams {
     private static final int BATCH_SIZE = 128;
     private static final long GATHERING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** No batch is split while this many are open. Splitting repeats renewals, which would overwhelm a busy member. */
+    private static final int SPLIT_BATCHES_MAX = BATCH_SIZE;
 
     private static final Status NOT_REACHED =
             Status.UNAVAILABLE.withDescription("the renewal of another lease has ended the stream");
@@ -36,6 +42,8 @@ final class RenewalStreams {
 
     /** The renewals that are not sent yet, by their token, which is a property of the stream. */
     private final Map<String, List<PendingRenewal>> gathered = new LinkedHashMap<>();
+
+    private final Set<Batch> open = new HashSet<>();
 
     RenewalStreams(Link link, Network network) {
         this.link = link;
@@ -130,6 +138,7 @@ final class RenewalStreams {
             unanswered = new ArrayList<>(renewals);
             own = new ArrayList<>(renewals);
             review = network.schedule(SLOW_NANOS, this::split);
+            open.add(this);
             PendingRenewal first = renewals.get(0);
             call = link.openStream(
                     LeaseGrpc.getLeaseKeepAliveMethod(), first.headers, first.request, this::answered, this::closed);
@@ -144,7 +153,7 @@ final class RenewalStreams {
                         renewal.answer(response);
                     });
             if (unanswered.isEmpty()) {
-                review.cancel(false);
+                end();
                 call.cancel();
             } else {
                 call.next();
@@ -154,6 +163,7 @@ final class RenewalStreams {
         private void split() {
             own.removeIf(renewal -> renewal.ended);
             if (own.isEmpty()) {
+                end();
                 // After a first response, cancel() would wait for the member to end the stream.
                 call.redirect("no renewal waits for this stream");
                 return;
@@ -161,16 +171,21 @@ final class RenewalStreams {
             // The last renewal stays only if it is not behind one that was given up.
             int staying = own.get(0) == unanswered.get(0) ? (own.size() + 1) / 2 : own.size() / 2;
             List<PendingRenewal> leaving = own.subList(staying, own.size());
-            if (!leaving.isEmpty()) {
+            if (!leaving.isEmpty() && open.size() < SPLIT_BATCHES_MAX) {
                 send(leaving);
                 leaving.clear();
             }
             review = network.schedule(SLOW_NANOS, this::split);
         }
 
+        private void end() {
+            review.cancel(false);
+            open.remove(this);
+        }
+
         /** A refusal, as for a missing permission, is meant only for the renewal whose turn it was. */
         private void closed(Status status) {
-            review.cancel(false);
+            end();
             if (!unanswered.isEmpty() && own.contains(unanswered.get(0))) {
                 unanswered.get(0).end(status);
             }

@@ -106,6 +106,19 @@ class RenewalStreamsTest {
     }
 
     @Test
+    void shouldNotFloodASlowMemberWithStreams() {
+        for (int period = 0; period < 2; period++) {
+            List<CallStream<?>> renewals = renew(LongStream.rangeClosed(1, 2000).toArray());
+            network.runFor(Duration.ofSeconds(5));
+            assertThat(channel.calls).hasSize(128);
+
+            renewals.forEach(CallStream::cancel);
+            network.runFor(Duration.ofSeconds(1));
+            assertThat(channel.calls).isEmpty();
+        }
+    }
+
+    @Test
     void shouldLeaveNoRenewalBehindOneThatWasGivenUp() {
         renew(1, 2).get(0).cancel();
         SimChannel.Call<?, ?> first = channel.calls.get(0);
