@@ -109,7 +109,8 @@ class PlatformsTest {
     @MethodSource("jdksAndArm64")
     void shouldServeTlsWithTheNativeCiphers(Path jdk) throws IOException {
         String url = "https://127.0.0.1:" + Ports.next();
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory).reserve()) {
+        try (ServerProcess server =
+                ServerProcess.prepare(Group.ours(), directory).reserve()) {
             start(server.withFlags("--auto-tls", "--listen-client-urls=" + server.clientUrl() + "," + url)
                     .withVariables(
                             Map.of("CAIRN_JAVA_HOME", jdk.toString(), "CAIRN_CACHE", "off", "CAIRN_PROFILE", "small")));

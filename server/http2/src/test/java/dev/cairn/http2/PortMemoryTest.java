@@ -219,10 +219,11 @@ class PortMemoryTest {
     @Test
     void shouldReportNoOverloadForAConnectionThatItsClientHasClosed() {
         List<OverloadListener.Loss> losses = new ArrayList<>();
-        ConnectionMemory connection =
-                new PortMemory(plan, (loss, client) -> losses.add(loss)).open(null, Runnable::run, checks::add, () -> {});
+        ConnectionMemory connection = new PortMemory(plan, (loss, client) -> losses.add(loss))
+                .open(null, Runnable::run, checks::add, () -> {});
         connection.close();
-        assertThat(connection.standing().tryResize(ConnectionStream.STREAM_BYTES)).isFalse();
+        assertThat(connection.standing().tryResize(ConnectionStream.STREAM_BYTES))
+                .isFalse();
         assertThat(losses).isEmpty();
     }
 
