@@ -165,6 +165,12 @@ final class Admission {
             return grantAndWake(this);
         }
 
+        long bytes() {
+            synchronized (lock) {
+                return bytes;
+            }
+        }
+
         /** Returns what a granted ticket has beyond these bytes. */
         void shrink(long newBytes) {
             synchronized (lock) {

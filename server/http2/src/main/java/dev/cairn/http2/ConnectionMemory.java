@@ -30,7 +30,7 @@ public final class ConnectionMemory {
     /** A client that owes a part of a request, and makes no progress for more checks, has stalled. */
     static final int SENDER_CHECKS = 4;
 
-    /** The same for a complete request, which may wait for a quorum. It is far above the timeout of a proposal. */
+    /** The same for a complete request that lasts, but has no room among the standing data. */
     static final int HOLDER_CHECKS = 30;
 
     /** Less traffic between two checks is no progress. One full TCP segment is more. */
@@ -175,6 +175,11 @@ public final class ConnectionMemory {
         return requests.isCrowded(FairShares.Level.ORDINARY, 0);
     }
 
+    /** Requests that last may fill half of the account of connections. */
+    boolean hasStandingRoom(long bytes) {
+        return bytes <= FairShares.Level.BULK.room(port.connections.account);
+    }
+
     /** Returns false if the connection has ended, so that nobody would release a ticket. */
     boolean track(Reservation reservation) {
         return !closed && ticketed.add(reservation);
@@ -218,6 +223,7 @@ public final class ConnectionMemory {
 
     private void checkProgress() {
         checkScheduled = false;
+        List.copyOf(ticketed).forEach(Reservation::onCheck);
         boolean owes =
                 arrivingBytes > FairShares.LIGHT_BYTES || ticketed.stream().anyMatch(Reservation::awaitsClient);
         boolean holdsRequests = owes || receiving.grantedBytes() + decoding.grantedBytes() > 0;

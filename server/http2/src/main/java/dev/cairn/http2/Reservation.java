@@ -4,6 +4,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The memory of one request, for which it can wait. Used once, and confined to the connection's event loop. */
 public final class Reservation {
+    /** A complete request that is open for more checks has outlasted the default timeout of a write. */
+    private static final int LASTING_CHECKS = 7;
+
     private enum State {
         NEW,
         WAITING,
@@ -14,11 +17,12 @@ public final class Reservation {
     private final ConnectionMemory connection;
     private final Admission.Lane lane;
 
-    /** Counts a short request, which needs no ticket. */
-    private final Holding direct;
+    /** Counts a request that has no ticket: a short one, or one that lasts. */
+    private Holding direct;
 
     private Admission.@Nullable Ticket ticket;
     private State state = State.NEW;
+    private int completeChecks;
 
     Reservation(ConnectionMemory connection, Admission.Lane lane, Holding direct) {
         this.connection = connection;
@@ -75,10 +79,30 @@ public final class Reservation {
         }
     }
 
+    /**
+     * A request that lasts, such as a campaign, may do so for ever. Other requests must not wait for its ticket, so it
+     * becomes standing data of its connection if that has room.
+     */
+    void onCheck() {
+        if (ticket == null || state != State.GRANTED || direct.isArriving() || ++completeChecks <= LASTING_CHECKS) {
+            return;
+        }
+        long bytes = ticket.bytes();
+        if (connection.hasStandingRoom(bytes)) {
+            direct = connection.standing();
+            direct.resize(bytes);
+            releaseTicket();
+        }
+    }
+
     /** Returns the bytes, or ends the wait. Idempotent. */
     public void release() {
         state = State.RELEASED;
         direct.release();
+        releaseTicket();
+    }
+
+    private void releaseTicket() {
         if (ticket != null) {
             connection.forget(this);
             ticket.release();

@@ -183,6 +183,28 @@ class PortMemoryTest {
         assertThat(closed).containsExactly("waiting");
     }
 
+    /** Such are the requests of candidates that wait for their election. */
+    @Test
+    void shouldCountRequestsThatLastWithTheirConnections() {
+        List<Reservation> candidates = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            candidates.add(ask(open("candidate"), LONG));
+            candidates.get(i).arrived(LONG);
+        }
+        Reservation put = ask(open("writer"), 3 * LONG);
+        pass(7, () -> {});
+        assertThat(put.isWaiting()).isTrue();
+        pass(2, () -> {});
+        assertThat(put.isWaiting()).isFalse();
+        put.release();
+        pass(100, () -> {});
+        assertThat(closed).isEmpty();
+        assertThat(memory.bytesTaken()).isEqualTo(3L * LONG + 4 * PortMemory.CONNECTION_BYTES);
+
+        candidates.forEach(Reservation::release);
+        assertThat(memory.bytesTaken()).isEqualTo(4 * PortMemory.CONNECTION_BYTES);
+    }
+
     @Test
     void shouldNotMakeANewcomerWaitForAllStalledSenders() {
         List<Reservation> stalled = new ArrayList<>();
