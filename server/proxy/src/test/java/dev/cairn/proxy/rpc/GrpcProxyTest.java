@@ -229,9 +229,10 @@ class GrpcProxyTest {
         FakeMember.Watch first = member().nextWatch();
         first.created(10);
         assertThat(established.next().getCreated()).isTrue();
+        var ofRanges = Objects.requireNonNull(member().connections.get("Range"));
         assertThat(member().connections.get("Watch"))
                 .as("watches must not use up the connection of other calls")
-                .anyMatch(connection -> !member().connections.get("Range").contains(connection));
+                .anyMatch(connection -> !ofRanges.contains(connection));
 
         Status noRoom = Status.RESOURCE_EXHAUSTED.withDescription("no room");
         first.fail(noRoom);
