@@ -31,8 +31,9 @@ record Outcome(int limitMib, Map<String, Integer> peaksMib, List<Failure> failur
     }
 
     List<String> serversOverLimit() {
-        return peaksMib.keySet().stream()
-                .filter(name -> peaksMib.get(name) > limitMib)
+        return peaksMib.entrySet().stream()
+                .filter(peak -> peak.getValue() > limitMib)
+                .map(Map.Entry::getKey)
                 .toList();
     }
 
