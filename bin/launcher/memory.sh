@@ -5,9 +5,11 @@
 default_heap() {
     # A quarter of the memory. The upper bound limits the pause of a full collection.
     heap=$((memory > 8192 ? 2048 : memory / 4))
-    # The limits for clients follow the heap, so a small member gets more, up to 512 MiB. The JVM needs at least 64 MiB
-    # besides the heap. Half of the rest is left for compiled code, buffers and the page cache.
-    [ "$heap" -ge 512 ] || heap=$((memory < 96 ? 16 : memory > 1088 ? 512 : (memory - 64) / 2))
+    # The limits for clients follow the heap, so a small member gets more. From 1 GB on, the rest must also hold the JVM
+    # that creates the class cache.
+    [ "$heap" -ge 512 ] || heap=$((memory * 3 / 8 > 512 ? 512 : memory * 3 / 8))
+    # The JVM needs at least 64 MiB besides the heap. Half of the rest is left for code, buffers and the page cache.
+    [ "$heap" -ge 224 ] || heap=$((memory < 96 ? 16 : memory > 512 ? 224 : (memory - 64) / 2))
 }
 
 # The JVM knows the limits of containers and services. Sets "millicores" if there is a CPU quota, and "mib" to the

@@ -74,7 +74,7 @@ class JvmOptionsTest {
             128m,     2,     32,   Serial,    1, false
             256m,     2,     96,   Serial,    4, false
             512m,     2,     224,  Serial,    4, false
-            1g,       8,     480,  Serial,    4, true
+            1g,       8,     384,  Serial,    4, true
             1536m,    2,     512,  Serial,    4, true
             4g,       2,     1024, Serial,    4, true
             16g,      16,    2048, Serial,    4, true

@@ -30,7 +30,7 @@ class LimitsReferenceTest {
     private static final int KEY_BYTES = 64;
 
     /** The heaps that {@code bin/etcd} chooses, in MiB. */
-    private static final List<Integer> HEAPS = List.of(96, 224, 480, 1024);
+    private static final List<Integer> HEAPS = List.of(96, 224, 384, 1024);
 
     @Test
     void shouldSayWhatFits() throws Exception {
