@@ -211,8 +211,8 @@ final class Administrator {
 
     private void disarm() {
         later(3 * SECOND, () -> {
-            SimMember.Process process = simulation.anyProcess();
-            List<Long> raised = process == null ? List.of() : process.noSpace();
+            SimProcess process = simulation.anyProcess();
+            List<Long> raised = process == null ? List.of() : process.services.noSpace();
             if (raised.isEmpty()) {
                 disarm();
                 return;
@@ -259,9 +259,9 @@ final class Administrator {
                 }
             }
         };
-        SimMember.Process process = simulation.anyProcess();
+        SimProcess process = simulation.anyProcess();
         if (process != null) {
-            process.propose(request, user, once);
+            process.services.propose(request, user, once);
         }
         scheduler.after(PATIENCE, "administrator", () -> once.fail(EtcdError.TIMEOUT));
     }

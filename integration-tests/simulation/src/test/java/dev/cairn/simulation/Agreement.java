@@ -19,7 +19,7 @@ final class Agreement {
 
     /** Null if the cluster is at rest. */
     static @Nullable String violation(Simulation simulation) {
-        SimMember.Process leading = newestLeader(simulation);
+        SimProcess leading = newestLeader(simulation);
         if (leading == null) {
             return "liveness: no leader after all faults have ended";
         }
@@ -32,7 +32,7 @@ final class Agreement {
                         + ", who is no member";
             }
             SimMember machine = simulation.machineOf(id);
-            SimMember.Process process = machine == null ? null : machine.process();
+            SimProcess process = machine == null ? null : machine.process();
             if (process == null) {
                 return "liveness: " + machine + " does not run after all faults have ended";
             }
@@ -53,7 +53,7 @@ final class Agreement {
     }
 
     /** The leader of a cluster at rest, and all that follow it. */
-    static List<SimMember.Process> followers(Simulation simulation) {
+    static List<SimProcess> followers(Simulation simulation) {
         return Objects.requireNonNull(newestLeader(simulation)).raftStatus().progress().keySet().stream()
                 .map(id -> Objects.requireNonNull(simulation.machineOf(id)))
                 .map(machine -> Objects.requireNonNull(machine.process()))
@@ -69,7 +69,7 @@ final class Agreement {
                 .orElse(Long.MAX_VALUE);
     }
 
-    private static SimMember.@Nullable Process newestLeader(Simulation simulation) {
+    private static @Nullable SimProcess newestLeader(Simulation simulation) {
         return simulation.members().stream()
                 .map(SimMember::process)
                 .filter(Objects::nonNull)
@@ -79,7 +79,7 @@ final class Agreement {
     }
 
     /** The space of all keys, after a check that the counters of the quotas equal this recount. */
-    private static PrefixUsage space(SimMember.Process process) {
+    private static PrefixUsage space(SimProcess process) {
         try {
             PrefixUsage total = UsageReport.of(process.store, UsageRequest.getDefaultInstance(), () -> false)
                     .getTotal();
@@ -94,7 +94,7 @@ final class Agreement {
         }
     }
 
-    private static int hash(SimMember.Process process) {
+    private static int hash(SimProcess process) {
         try {
             return process.store.hashKv(0).hash();
         } catch (KvException e) {

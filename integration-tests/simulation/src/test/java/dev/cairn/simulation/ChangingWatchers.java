@@ -31,7 +31,7 @@ final class ChangingWatchers {
     private @Nullable SimWatchStream stream;
     private long lastId;
 
-    ChangingWatchers(Simulation simulation, SimMember.World world) {
+    ChangingWatchers(Simulation simulation, World world) {
         this.simulation = simulation;
         this.scheduler = world.scheduler();
         this.random = scheduler.random();
@@ -65,7 +65,7 @@ final class ChangingWatchers {
         SimWatchStream open = stream;
         int dice = random.nextInt(40);
         if (open == null || !open.isOpen()) {
-            SimMember.Process member = simulation.anyProcess();
+            SimProcess member = simulation.anyProcess();
             watchers.clear();
             stream = member == null ? null : new SimWatchStream(simulation, scheduler, member, this::receive);
         } else if (dice == 0) {

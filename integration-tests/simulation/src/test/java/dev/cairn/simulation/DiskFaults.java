@@ -120,24 +120,24 @@ final class DiskFaults {
     private boolean isKnown(SimMember victim) {
         return simulation.members().stream()
                 .filter(other -> other != victim && !ailing.getOrDefault(other, false))
-                .allMatch(other -> other.remembers(victim.id()));
+                .allMatch(other -> other.volume().remembers(victim.id()));
     }
 
     /** @return false if the state of the machine does not allow this kind */
     private boolean inflict(SimMember victim, Kind kind) {
         if (kind.forgets() && random.nextBoolean()) {
             // The dangerous moment: the other copy of the latest writes is away as well.
-            SimMember.Process leader = simulation.anyLeader();
+            SimProcess leader = simulation.anyLeader();
             if (leader != null) {
                 leader.member().crashFor(random.nextLong(5 * SECOND));
             }
         }
         return switch (kind) {
-            case EMPTIED -> victim.empty();
-            case RESTORED -> victim.restore(simulation.anyProcess());
-            case LOG_DAMAGED -> victim.damageLog();
-            case STORE_DAMAGED -> victim.damageStore(true);
-            case READ_FAILED -> victim.damageStore(false);
+            case EMPTIED -> victim.volume().empty();
+            case RESTORED -> victim.volume().restore(simulation.anyProcess());
+            case LOG_DAMAGED -> victim.volume().damageLog();
+            case STORE_DAMAGED -> victim.volume().damageStore(true);
+            case READ_FAILED -> victim.volume().damageStore(false);
         };
     }
 }

@@ -88,7 +88,7 @@ final class Faults {
     }
 
     private SimMember victim() {
-        SimMember.Process leader = chance(mix.leaderPercent()) ? simulation.anyLeader() : null;
+        SimProcess leader = chance(mix.leaderPercent()) ? simulation.anyLeader() : null;
         return leader == null ? anyMember() : leader.member();
     }
 
@@ -124,7 +124,7 @@ final class Faults {
     // What.
 
     private void inflict(FaultMix.Kind kind, SimMember member, long nanos) {
-        SimMember.Process process = member.process();
+        SimProcess process = member.process();
         switch (kind) {
             case CRASH -> {
                 // Sometimes all members lose power at the same time.
@@ -168,12 +168,12 @@ final class Faults {
                 simulation.disturbedFor(nanos);
             }
             case STALLED_LOOP -> {
-                SimMember.Loop[] loops = SimMember.Loop.values();
-                SimMember.Loop loop =
-                        random.nextInt(3) == 0 ? SimMember.Loop.APPLY : loops[random.nextInt(loops.length)];
+                SimThreads.Loop[] loops = SimThreads.Loop.values();
+                SimThreads.Loop loop =
+                        random.nextInt(3) == 0 ? SimThreads.Loop.APPLY : loops[random.nextInt(loops.length)];
                 if (process != null) {
                     scheduler.note("the loop is " + loop);
-                    process.stall(loop, nanos);
+                    process.threads.stall(loop, nanos);
                     simulation.disturbedFor(nanos);
                 }
             }
@@ -186,7 +186,7 @@ final class Faults {
                 simulation.disturbedFor(nanos);
             }
             case HAND_OVER -> {
-                SimMember.Process leader = simulation.anyLeader();
+                SimProcess leader = simulation.anyLeader();
                 if (leader != null) {
                     leader.transferLeadership((leader == process ? anyMember() : member).id());
                 }
@@ -232,19 +232,19 @@ final class Faults {
     }
 
     /** Reads that do not wait for each other. */
-    private void burst(SimMember.@Nullable Process process, long gapNanosMax, int left) {
+    private void burst(@Nullable SimProcess process, long gapNanosMax, int left) {
         if (process != null && process.isAlive() && process.member().serves() && left > 0) {
-            process.read(Conversions.unheard());
+            process.services.read(Conversions.unheard());
             later(random.nextLong(gapNanosMax), () -> burst(process, gapNanosMax, left - 1));
         }
     }
 
     /** Stalls a member or its disk for seconds, while far more requests are sent than any queue can hold. */
     private void flood() {
-        SimMember.Process leader = simulation.anyLeader();
+        SimProcess leader = simulation.anyLeader();
         List<SimMember> members = simulation.members();
         SimMember member = members.get(random.nextInt(members.size()));
-        SimMember.Process still = member.process();
+        SimProcess still = member.process();
         if (stopped || leader == null || still == null) {
             later(SECOND, this::flood);
             return;
@@ -252,7 +252,7 @@ final class Faults {
         long nanos = 5 * SECOND + random.nextLong(3 * SECOND);
         scheduler.note("flood while " + member + " is stalled");
         if (random.nextBoolean()) {
-            still.stall(SimMember.Loop.APPLY, nanos);
+            still.threads.stall(SimThreads.Loop.APPLY, nanos);
         } else {
             simulation.stopDisk(member, scheduler.now() + nanos);
         }
@@ -261,19 +261,19 @@ final class Faults {
         floodReads(still, FLOOD_READ_STEPS);
     }
 
-    private void floodReads(SimMember.Process process, int left) {
+    private void floodReads(SimProcess process, int left) {
         if (process.isAlive() && process.member().serves() && left > 0) {
             for (int i = 0; i < FLOOD_READS_PER_STEP; i++) {
-                process.read(Conversions.unheard());
+                process.services.read(Conversions.unheard());
             }
             later(10 * MILLISECOND, () -> floodReads(process, left - 1));
         }
     }
 
-    private void ask(SimMember.Process leader, long until) {
+    private void ask(SimProcess leader, long until) {
         if (leader.isAlive() && scheduler.now() < until) {
             // Deletes nothing, so that the request need not be part of the history.
-            leader.propose(
+            leader.services.propose(
                     InternalRaftRequest.newBuilder()
                             .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("nothing"))),
                     Administrator.ROOT,
@@ -292,7 +292,7 @@ final class Faults {
         for (SimMember member : simulation.members()) {
             if (member.id() == message.from()) {
                 scheduler.after(random.nextLong(3_000_000), "die", () -> {
-                    if (!stopped && member.isRunning()) {
+                    if (!stopped && member.process() != null) {
                         member.crash();
                         scheduler.after(
                                 random.nextLong(random.nextBoolean() ? 5_000_000 : 300_000_000),

@@ -29,7 +29,7 @@ final class LeaseHolder {
     private final LeaseLedger ledger;
     private final SimClient client;
 
-    LeaseHolder(Simulation simulation, SimMember.World world, SimClient client) {
+    LeaseHolder(Simulation simulation, World world, SimClient client) {
         this.simulation = simulation;
         this.scheduler = world.scheduler();
         this.random = scheduler.random();
@@ -39,7 +39,7 @@ final class LeaseHolder {
 
     void start() {
         scheduler.after(random.nextLong(1000 * MILLISECOND), "holder", () -> {
-            SimMember.Process member = simulation.isQuiet() ? null : client.member();
+            SimProcess member = simulation.isQuiet() ? null : client.member();
             if (member == null) {
                 start();
             } else {
@@ -48,7 +48,7 @@ final class LeaseHolder {
         });
     }
 
-    private void grant(SimMember.Process member) {
+    private void grant(SimProcess member) {
         long ttlSeconds =
                 random.nextInt(TTL_SECONDS_MIN, simulation.options().workload().ttlSecondsMax() + 1);
         long lease = ledger.create(ttlSeconds);
@@ -66,7 +66,7 @@ final class LeaseHolder {
         });
     }
 
-    private void lock(SimMember.Process member, long lease) {
+    private void lock(SimProcess member, long lease) {
         Request take = new Request.Txn(
                 List.of(new Request.Compare(LOCK, 0, null)),
                 List.of(new Request.Put(LOCK, "lease " + lease, lease)),
@@ -112,7 +112,7 @@ final class LeaseHolder {
         }
 
         private void renew() {
-            SimMember.Process member = renewer.process();
+            SimProcess member = renewer.process();
             if (member == null || !renewer.serves()) {
                 failed();
                 return;
@@ -135,15 +135,18 @@ final class LeaseHolder {
             }
         }
 
-        private boolean isLive(SimMember.Process member) {
+        private boolean isLive(SimProcess member) {
             try {
-                return member.lessor.timeToLive(lease, member.clock().nanos()).remainingSeconds() > 0;
+                return member.lessor
+                                .timeToLive(lease, member.member().clock().nanos())
+                                .remainingSeconds()
+                        > 0;
             } catch (LeaseException e) {
                 return false;
             }
         }
 
-        private void answered(SimMember.Process member, Renewal renewal, long sentAt) {
+        private void answered(SimProcess member, Renewal renewal, long sentAt) {
             if (renewal.state() == Renewal.State.RENEWED) {
                 scheduler.note(member.member() + " renews lease " + lease);
                 renewed = true;
@@ -163,7 +166,7 @@ final class LeaseHolder {
         }
 
         private void move() {
-            SimMember.Process leader = simulation.anyLeader(false);
+            SimProcess leader = simulation.anyLeader(false);
             renewer = leader == null ? renewer : leader.member();
         }
     }

@@ -39,7 +39,7 @@ final class MemberChecks {
 
     private static final int LEASES_ONE_IN = 4;
 
-    private final SimMember.World world;
+    private final World world;
     private final SplittableRandom random;
     private final SimScheduler scheduler;
     private final ClusterInvariants invariants;
@@ -69,7 +69,7 @@ final class MemberChecks {
     private long termSeen;
     private long commitSeen;
 
-    MemberChecks(SimMember.World world, SimMember machine, MemberCore core, RecoveredState boot) {
+    MemberChecks(World world, SimMember machine, MemberCore core, RecoveredState boot) {
         this.world = world;
         this.machine = machine;
         this.core = core;
@@ -135,7 +135,7 @@ final class MemberChecks {
     }
 
     private void compareWhole(long index) {
-        if (machine.isRestored()) {
+        if (machine.volume().isRestored()) {
             return;
         }
         StateModel model = world.model();
@@ -155,7 +155,7 @@ final class MemberChecks {
 
     /** The changes of a flush are then in the frozen overlay, in the backend, or in both. */
     private void readDuringCommit() {
-        if (isRunning() && !machine.isRestored() && random.nextInt(WHOLE_ONE_IN) == 0) {
+        if (isRunning() && !machine.volume().isRestored() && random.nextInt(WHOLE_ONE_IN) == 0) {
             world.model()
                     .compareCounts(machine, store, world.options().workload().keys(), random);
             world.model().compareKeys(machine, store, world.options().workload().keys(), random);
@@ -163,7 +163,7 @@ final class MemberChecks {
     }
 
     private boolean isRunning() {
-        SimMember.Process process = machine.process();
+        SimProcess process = machine.process();
         return process != null && process.checks == this;
     }
 
@@ -298,7 +298,7 @@ final class MemberChecks {
         invariants.applies(id, index, digest);
         if (installed || random.nextInt(WHOLE_ONE_IN) == 0) {
             compareWhole(index);
-        } else if (!machine.isRestored()) {
+        } else if (!machine.volume().isRestored()) {
             world.model().compareRest(machine, core, index);
             if (random.nextInt(LEASES_ONE_IN) == 0) {
                 world.model()

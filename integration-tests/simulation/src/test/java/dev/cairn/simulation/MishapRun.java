@@ -48,7 +48,7 @@ final class MishapRun {
     private static final String RIGHT = "right";
 
     private final SimScheduler scheduler;
-    private final SimMember.World world;
+    private final World world;
     private final Options options;
     private final boolean repairs;
     private final long clusterId;
@@ -155,7 +155,7 @@ final class MishapRun {
         clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
         ClusterInvariants invariants = new ClusterInvariants(scheduler::now);
         KeyJournal journal = new KeyJournal();
-        world = new SimMember.World(
+        world = new World(
                 scheduler,
                 new SimNetwork(scheduler, true, bug),
                 options,
@@ -203,7 +203,8 @@ final class MishapRun {
         machines.forEach(SimMember::start);
         await(() -> machines.stream().allMatch(SimMember::serves));
         scheduler.runUntil(scheduler.now() + 4 * SECOND);
-        List<SimStorage> older = machines.stream().map(SimMember::copyOfVolume).toList();
+        List<SimStorage> older =
+                machines.stream().map(machine -> machine.volume().copy()).toList();
         // More than the log keeps, so that a new member needs a store.
         for (int i = 0; i < 30; i++) {
             write(i == 29 ? RIGHT : "old");
@@ -217,7 +218,7 @@ final class MishapRun {
         });
         // Longer than any flush interval, so that a backup of a volume has the last write.
         scheduler.runUntil(scheduler.now() + 3 * SECOND);
-        undialled.forEach(SimMember::blockDials);
+        undialled.forEach(machine -> machine.port().blockDials());
         occurring.forEach(mishap -> plan(mishap, older));
         Set<SimMember> serving = Set.of();
         for (int second = 0; second < SECONDS; second++) {
@@ -228,7 +229,7 @@ final class MishapRun {
         long replaced = machines.stream()
                 .filter(machine -> machine.id() != machine.address())
                 .count();
-        boolean kept = machines.stream().anyMatch(machine -> machine.inspect(MishapRun::isRight));
+        boolean kept = machines.stream().anyMatch(machine -> machine.volume().inspect(MishapRun::isRight));
         return new Outcome(mishaps, kept, serving.size(), outageSeconds, replaced);
     }
 
@@ -237,7 +238,8 @@ final class MishapRun {
         return voters.stream()
                 .mapToLong(one -> voters.stream()
                         .filter(other -> !DirectoryIds.conflict(
-                                process(one).directoryIds(), process(other).directoryIds()))
+                                process(one).handshakes().introduction(),
+                                process(other).handshakes().introduction()))
                         .map(other -> process(other).cluster.view().members().stream()
                                 .map(Member::id)
                                 .toList())
@@ -255,28 +257,31 @@ final class MishapRun {
         int end = begin + mishap.lastsSeconds();
         switch (mishap.kind()) {
             case VOLUMES_MISSING -> {
-                at(begin, mishap, () -> hit.forEach(SimMember::unmount));
-                at(end, mishap, () -> mended.forEach(SimMember::mount));
+                at(begin, mishap, () -> hit.forEach(machine -> machine.volume().unmount()));
+                at(end, mishap, () -> mended.forEach(machine -> machine.volume().mount()));
             }
             case LOGS_MISSING -> {
-                at(begin, mishap, () -> hit.forEach(machine -> machine.mountLog(false)));
-                at(end, mishap, () -> mended.forEach(machine -> machine.mountLog(true)));
+                at(begin, mishap, () -> hit.forEach(machine -> machine.volume().mountLog(false)));
+                at(end, mishap, () -> mended.forEach(machine -> machine.volume().mountLog(true)));
             }
-            case DISK_LOST -> at(begin, mishap, one::empty);
-            case OLDER_COPY -> at(begin, mishap, () -> one.mount(older.get(machines.indexOf(one))));
+            case DISK_LOST -> at(begin, mishap, one.volume()::empty);
+            case OLDER_COPY -> at(begin, mishap, () -> one.volume().mount(older.get(machines.indexOf(one))));
             case TWIN -> {
                 Member real = founders.get(machines.indexOf(one));
                 at(begin, mishap, () -> machine(real, real.name()).start());
                 at(end, mishap, () -> one.crashFor(5 * SECOND));
             }
             case RESTORE_FORGETS_ONE -> {
-                SimStorage backup = one.copyOfVolume();
+                SimStorage backup = one.volume().copy();
                 List<SimMember> others = machines.stream()
                         .filter(machine -> machine != one)
                         .limit(founders.size() - 1)
                         .toList();
-                at(begin, mishap, () -> others.forEach(machine -> machine.restore(backup)));
-                at(end, mishap, () -> one.restore(backup));
+                at(
+                        begin,
+                        mishap,
+                        () -> others.forEach(machine -> machine.volume().restore(backup)));
+                at(end, mishap, () -> one.volume().restore(backup));
             }
             case START_BEFORE_ADD -> {
                 Member late = Simulation.member("late" + machines.size(), true);
@@ -307,7 +312,7 @@ final class MishapRun {
     /** The operator tries until the member is there. */
     private void add(Member learner) {
         for (SimMember machine : machines) {
-            SimMember.Process process = machine.process();
+            SimProcess process = machine.process();
             if (process != null && process.status.leader() == machine.id()) {
                 if (process.cluster.view().members().stream().anyMatch(each -> each.hasAnyOf(learner.peerUrls()))) {
                     return;
@@ -344,7 +349,7 @@ final class MishapRun {
     private Set<SimMember> readForASecond() {
         Set<SimMember> answered = new HashSet<>();
         for (SimMember machine : machines) {
-            SimMember.Process process = machine.process();
+            SimProcess process = machine.process();
             if (process != null && machine.serves()) {
                 process.reads.await(Completion.of(
                         index -> {
@@ -382,7 +387,7 @@ final class MishapRun {
         await(() -> done[0]);
     }
 
-    private static SimMember.Process process(SimMember machine) {
+    private static SimProcess process(SimMember machine) {
         return Objects.requireNonNull(machine.process());
     }
 

@@ -3,7 +3,9 @@ package dev.cairn.simulation;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
+import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import java.util.List;
@@ -57,14 +59,12 @@ class PlantedBug {
         return false;
     }
 
-    /** Whether membership changes take effect when they are in a member's log, even if they are not committed. */
-    boolean reconfiguresEarly() {
-        return false;
-    }
+    /** Called when these entries are durable in the log of a member. */
+    void onDurable(SimProcess process, List<Entry> entries) {}
 
-    /** Whether a leader ends leases without confirming that it is still the leader. */
-    boolean endsLeasesUnconfirmed() {
-        return false;
+    /** Further duties for the housekeeping loop of a member that starts. */
+    List<Duty> dutiesOf(SimProcess process) {
+        return List.of();
     }
 
     /** The directory IDs that a member receives instead of the given ones. */
@@ -109,7 +109,7 @@ class PlantedBug {
 
     /** What the supervisor takes for the scrub's finding. */
     @Nullable
-    String onScrub(SimMember.Process process, @Nullable String found) {
+    String onScrub(World world, SimProcess process, @Nullable String found) {
         return found;
     }
 

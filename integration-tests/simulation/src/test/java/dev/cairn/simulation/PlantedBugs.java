@@ -1,5 +1,7 @@
 package dev.cairn.simulation;
 
+import com.google.protobuf.ByteString;
+import dev.cairn.lease.LeaseException;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.MemberIdentity;
@@ -7,19 +9,26 @@ import dev.cairn.member.repair.Refusal;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
+import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.ConfChangeType;
+import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import dev.cairn.testing.history.Request;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -166,16 +175,30 @@ enum PlantedBugs {
     /** A membership change takes effect before it is committed, and stays if its entry is replaced. */
     CONFIGURATION_BEFORE_COMMIT("agreement", () -> new PlantedBug() {
         @Override
-        boolean reconfiguresEarly() {
-            return true;
+        void onDurable(SimProcess process, List<Entry> entries) {
+            if (process.apply.appliedIndex() > 0) {
+                // The Raft loop trims its log by the reported index, so the report names an entry that is applied.
+                Entry applied = new Entry(0, process.apply.appliedIndex(), EntryType.NORMAL, ByteString.EMPTY);
+                for (Entry entry : entries) {
+                    if (entry.type() == EntryType.CONF_CHANGE) {
+                        ConfChange change = ConfChangeFormat.decode(entry.data());
+                        process.inbox.applied(
+                                Message.builder(MessageType.STORAGE_APPLY)
+                                        .entries(List.of(applied))
+                                        .build(),
+                                List.of(change));
+                    }
+                }
+            }
         }
     }),
 
     /** A leader that was paused ends leases that its successor has renewed. */
     LEASE_ENDED_BY_DEPOSED_LEADER("lease ends early", () -> new PlantedBug() {
         @Override
-        boolean endsLeasesUnconfirmed() {
-            return true;
+        List<Duty> dutiesOf(SimProcess process) {
+            Map<Long, Long> leaseEnds = new HashMap<>();
+            return List.of(now -> endLeasesUnconfirmed(process, leaseEnds, now));
         }
     }),
 
@@ -263,8 +286,8 @@ enum PlantedBugs {
 
         @Override
         @Nullable
-        String onScrub(SimMember.Process process, @Nullable String found) {
-            return process.isOutvoted() ? "outvoted" : found;
+        String onScrub(World world, SimProcess process, @Nullable String found) {
+            return new SimHashes(world, process, member -> true).isOutvoted() ? "outvoted" : found;
         }
     }),
 
@@ -325,6 +348,35 @@ enum PlantedBugs {
         return order < 0
                 ? Simulation.Scenario.STORM
                 : order == 0 ? Simulation.Scenario.ANY : Simulation.Scenario.LOSSES;
+    }
+
+    /**
+     * Ends leases like a leader that relies on its clock and its memory alone.
+     *
+     * @param leaseEnds the expiration times of the leases when the member last checked them
+     */
+    private static int endLeasesUnconfirmed(SimProcess process, Map<Long, Long> leaseEnds, long now) {
+        if (process.status.leader() != process.member().id()) {
+            return 0;
+        }
+        for (long lease : process.lessor.leases()) {
+            try {
+                leaseEnds.put(
+                        lease,
+                        now
+                                + TimeUnit.SECONDS.toNanos(
+                                        process.lessor.timeToLive(lease, now).remainingSeconds()));
+            } catch (LeaseException e) {
+                // The lessor requires confirmation that the member is still the leader.
+            }
+            if (leaseEnds.getOrDefault(lease, Long.MAX_VALUE) <= now) {
+                process.core
+                        .replication()
+                        .internalProposer()
+                        .propose(Conversions.proposal(new Request.Revoke(lease), 0), Conversions.unheard());
+            }
+        }
+        return 0;
     }
 
     private static PlantedBug withoutDirectoryIds() {

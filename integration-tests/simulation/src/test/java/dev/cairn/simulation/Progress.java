@@ -30,12 +30,11 @@ final class Progress {
      *
      * @throws AssertionError if a member does not serve
      */
-    static void check(List<SimMember.Process> members, SimClient client, SimScheduler scheduler) {
+    static void check(List<SimProcess> members, SimClient client, SimScheduler scheduler) {
         members.forEach(member -> check(member, members, client, scheduler));
     }
 
-    private static void check(
-            SimMember.Process member, List<SimMember.Process> members, SimClient client, SimScheduler scheduler) {
+    private static void check(SimProcess member, List<SimProcess> members, SimClient client, SimScheduler scheduler) {
         for (int attempt = 1; ; attempt++) {
             runUntil(() -> members.stream().noneMatch(Progress::awaitsAcknowledgements), scheduler);
             long term = settledTerm(members);
@@ -61,19 +60,19 @@ final class Progress {
      * Whether this is a leader that still replicates the previous write. Two writes can fill the small window of a run.
      * A follower may then get its own write in a snapshot, which has no response to give to the client.
      */
-    private static boolean awaitsAcknowledgements(SimMember.Process process) {
+    private static boolean awaitsAcknowledgements(SimProcess process) {
         Collection<PeerProgress> peers = process.raftStatus().progress().values();
         return peers.stream().map(PeerProgress::match).distinct().count() > 1;
     }
 
     /** Returns the requests, each of which leaves the set when it has succeeded. */
-    private static Set<String> ask(SimMember.Process process, SimClient client) {
+    private static Set<String> ask(SimProcess process, SimClient client) {
         Set<String> open = new TreeSet<>();
 
         String write = "a write at " + process.member();
         String read = "a read at " + process.member();
         open.addAll(List.of(write, read));
-        process.propose(
+        process.services.propose(
                 Conversions.proposal(WRITE, 0),
                 Administrator.ROOT,
                 Completion.of(answer -> open.remove(write), error -> {}));
@@ -86,7 +85,7 @@ final class Progress {
     }
 
     /** The term in which all members know the leader; 0 during an election. */
-    private static long settledTerm(List<SimMember.Process> members) {
+    private static long settledTerm(List<SimProcess> members) {
         long term = members.get(0).status.term();
         boolean settled = members.stream().allMatch(each -> each.status.term() == term && each.status.leader() != 0);
         return settled ? term : 0;

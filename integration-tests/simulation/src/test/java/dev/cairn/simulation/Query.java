@@ -29,7 +29,7 @@ final class Query {
     /** Long enough for a write and a compaction to remove a version that the response still needs. */
     private static final long LONG_PAUSE_NANOS_MAX = 5_000_000_000L;
 
-    private final SimMember.Process member;
+    private final SimProcess member;
     private final SimScheduler scheduler;
     private final SplittableRandom random;
     private final KeyJournal journal;
@@ -39,7 +39,7 @@ final class Query {
     private final long cutOffs;
     private final List<KeyValue> found = new ArrayList<>();
 
-    Query(SimMember.Process member, SimMember.World world) {
+    Query(SimProcess member, World world) {
         this.member = member;
         scheduler = world.scheduler();
         random = scheduler.random();

@@ -65,7 +65,7 @@ final class Reconfigurations {
     }
 
     private void act() {
-        SimMember.Process process = simulation.anyProcess();
+        SimProcess process = simulation.anyProcess();
         if (process == null || stopped) {
             return;
         }
@@ -94,7 +94,7 @@ final class Reconfigurations {
         }
     }
 
-    private void add(SimMember.Process process, boolean learner) {
+    private void add(SimProcess process, boolean learner) {
         List<String> urls = List.of("http://n" + added.size() + ":2380");
         Member member =
                 new Member(MemberIdentity.memberId(urls, Long.toString(added.size())), urls, learner, "", List.of());
@@ -106,7 +106,7 @@ final class Reconfigurations {
                 MemberFormat.encode(member));
     }
 
-    private void change(SimMember.Process process, ConfChangeType type, long member, ByteString context) {
+    private void change(SimProcess process, ConfChangeType type, long member, ByteString context) {
         scheduler.note("operator: " + type + " " + Long.toHexString(member));
         process.control.change(
                 type,

@@ -47,7 +47,7 @@ final class SimClient {
             EtcdError.USER_EMPTY);
 
     private final int number;
-    private final SimMember.World world;
+    private final World world;
     private final Simulation simulation;
     private final SimScheduler scheduler;
     private final SplittableRandom random;
@@ -56,11 +56,11 @@ final class SimClient {
     private final KeyJournal journal;
     private final LeaseLedger leases;
     private final TreeMap<String, Long> lastSeen = new TreeMap<>();
-    private SimMember.@Nullable Process home;
+    private @Nullable SimProcess home;
     private int values;
     private int refused;
 
-    SimClient(int number, Simulation simulation, SimMember.World world, List<Operation> history) {
+    SimClient(int number, Simulation simulation, World world, List<Operation> history) {
         this.number = number;
         this.world = world;
         this.simulation = simulation;
@@ -79,7 +79,7 @@ final class SimClient {
 
     private void askWithin(long millis) {
         scheduler.after(random.nextLong(1_000_000 * millis), "client", () -> {
-            SimMember.Process member = simulation.isQuiet() ? null : member();
+            SimProcess member = simulation.isQuiet() ? null : member();
             if (member == null) {
                 start();
             } else {
@@ -94,14 +94,15 @@ final class SimClient {
     }
 
     /** The member for the next request; null if none serves. */
-    SimMember.@Nullable Process member() {
+    @Nullable
+    SimProcess member() {
         if (home == null || !home.isAlive() || random.nextInt(100) < workload.movePercent()) {
             home = simulation.anyProcess();
         }
         return home;
     }
 
-    private void ask(SimMember.Process member) {
+    private void ask(SimProcess member) {
         String key = key();
         Request.Range all = new Request.Range(ALL_KEYS, ALL_KEYS_END);
         Request.Range some = random.nextBoolean() ? all : new Request.Range(key);
@@ -118,7 +119,8 @@ final class SimClient {
             case READ_OF_THE_PAST -> {
                 long revision = journal.anyRevision(random);
                 long compacted = journal.compactedTo();
-                member.read(Completion.of(index -> journal.read(member.store, some, revision, compacted), error -> {}));
+                member.services.read(
+                        Completion.of(index -> journal.read(member.store, some, revision, compacted), error -> {}));
                 start();
             }
             case DELETE ->
@@ -193,12 +195,12 @@ final class SimClient {
         return random.nextInt(3) == 0 ? leases.any(random) : 0;
     }
 
-    private void propose(SimMember.Process member, Request request) {
+    private void propose(SimProcess member, Request request) {
         propose(member, request, 0, this::learn);
     }
 
     /** @param then receives the result, or null if there is none in time */
-    void propose(SimMember.Process member, Request request, long ttlSeconds, Consumer<Response.@Nullable Result> then) {
+    void propose(SimProcess member, Request request, long ttlSeconds, Consumer<Response.@Nullable Result> then) {
         Call call = new Call(request, then);
         if (request instanceof Request.Revoke revoke) {
             leases.revoking(revoke.lease());
@@ -208,7 +210,7 @@ final class SimClient {
         if (proposal.hasDeleteRange()) {
             proposal.getDeleteRangeBuilder().setPrevKv(true);
         }
-        member.propose(proposal, Administrator.CLIENT, new Completion<>() {
+        member.services.propose(proposal, Administrator.CLIENT, new Completion<>() {
             @Override
             public void complete(MessageLite answer) {
                 MessageLite whole = Conversions.whole(answer);
@@ -245,9 +247,10 @@ final class SimClient {
     }
 
     /** A linearizable read; {@code then} as for {@link #propose}. */
-    void read(SimMember.Process member, Request.Range request, Consumer<Response.@Nullable Result> then) {
+    void read(SimProcess member, Request.Range request, Consumer<Response.@Nullable Result> then) {
         Call call = new Call(request, then);
-        member.read(Completion.of(index -> call.answer(journal.read(member.store, request)), error -> call.fail()));
+        member.services.read(
+                Completion.of(index -> call.answer(journal.read(member.store, request)), error -> call.fail()));
     }
 
     private void learn(Response.@Nullable Result result) {

@@ -119,11 +119,13 @@ final class SimStorage {
     }
 
     /** The files stay in place as long as the cluster counts on them. */
-    RepairFiles repairFiles(SimMember machine, SimMember.World world) {
+    RepairFiles repairFiles(SimMember machine, World world) {
         return new RepairFiles(root(), paths.wal()) {
             @Override
             public void setAside(boolean contained) throws IOException {
-                if (world.checked() && !world.invariants().isRemoved(machine.id()) && machine.hasVotedWithItsFiles()) {
+                if (world.checked()
+                        && !world.invariants().isRemoved(machine.id())
+                        && machine.volume().hasServed()) {
                     throw new AssertionError("repair: " + machine + " sets its files aside while it is a member");
                 }
                 if (!world.bug().keepsDamagedFiles()) {

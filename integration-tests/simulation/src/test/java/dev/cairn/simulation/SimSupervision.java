@@ -19,11 +19,11 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
     private static final long TIMEOUT_NANOS = 8_000_000_000L;
 
     private final SimMember machine;
-    private final SimMember.World world;
+    private final World world;
     private final Supervisor supervisor;
     private final SimSlot slot;
 
-    SimSupervision(SimMember machine, SimMember.World world) {
+    SimSupervision(SimMember machine, World world) {
         this.machine = machine;
         this.world = world;
         supervisor = new Supervisor(machine.config(), machine.storage().repairFiles(machine, world), this);
@@ -49,14 +49,14 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
 
     @Override
     public Supervisor.Run start() throws IOException, StartException {
-        SimMember.Process process = machine.startMember();
+        SimProcess process = machine.startMember();
         List.of(process.published(), process.removal, process.failure).forEach(event -> event.thenRun(slot::wake));
         return new Supervisor.Run(
                 process.cluster,
                 process.used,
                 process.store::sizeInUse,
                 this,
-                () -> world.bug().onScrub(process, machine.storage().foundDamage()),
+                () -> world.bug().onScrub(world, process, machine.storage().foundDamage()),
                 process.published(),
                 process.removal,
                 process.failure,
@@ -78,12 +78,12 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
 
     @Override
     public String token() {
-        return machine.token();
+        return machine.port().token();
     }
 
     @Override
     public void leadsTo(String url, String process, Consumer<Boolean> reply) {
-        reply.accept(machine.reaches(url, process));
+        reply.accept(machine.port().reaches(url, process));
     }
 
     /** A request may be served after its sender has given up, or has ended. */
@@ -99,18 +99,21 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         };
         world.scheduler().after(TIMEOUT_NANOS, "timeout", () -> once.accept(null));
         world.network().call(machine.address(), peer.address(), () -> {
-            SimMember.Process process = peer.process();
+            SimProcess process = peer.process();
             if (process == null) {
                 once.accept(null);
                 return;
             }
-            process.execute(() -> process.serve(
-                    request,
-                    answer -> world.network()
-                            .call(
-                                    peer.address(),
-                                    machine.address(),
-                                    () -> once.accept(world.bug().onAnswer(request, answer)))));
+            process.execute(() -> process.core
+                    .replacements()
+                    .serve(
+                            request,
+                            member -> true,
+                            answer -> world.network()
+                                    .call(
+                                            peer.address(),
+                                            machine.address(),
+                                            () -> once.accept(world.bug().onAnswer(request, answer)))));
         });
     }
 

@@ -22,7 +22,7 @@ final class SimWatchStream implements WatchOutput {
     private final Simulation simulation;
     private final SimScheduler scheduler;
     private final SplittableRandom random;
-    private final SimMember.Process member;
+    private final SimProcess member;
     private final Consumer<WatchResponse> receiver;
     private final WatchStream stream;
     private final ArrayDeque<WatchRequest> unread = new ArrayDeque<>();
@@ -38,8 +38,7 @@ final class SimWatchStream implements WatchOutput {
     private long lastTaskAt;
     private long lastArrivalAt;
 
-    SimWatchStream(
-            Simulation simulation, SimScheduler scheduler, SimMember.Process member, Consumer<WatchResponse> receiver) {
+    SimWatchStream(Simulation simulation, SimScheduler scheduler, SimProcess member, Consumer<WatchResponse> receiver) {
         this.simulation = simulation;
         this.scheduler = scheduler;
         this.random = scheduler.random();
@@ -102,7 +101,7 @@ final class SimWatchStream implements WatchOutput {
 
     private void later(Runnable task) {
         // Tasks run in order, even if the process is paused in the meantime.
-        lastTaskAt = Math.max(lastTaskAt, member.awakeAt()) + 1 + random.nextLong(50_000);
+        lastTaskAt = Math.max(lastTaskAt, member.threads.awakeAt()) + 1 + random.nextLong(50_000);
         tasks++;
         scheduler.at(lastTaskAt, "stream", () -> {
             if (member.isAlive()) {

@@ -88,7 +88,7 @@ final class SimWatcher {
                 now.close();
                 connection = null;
             } else if (now == null || !now.isOpen()) {
-                SimMember.Process process = simulation.anyProcess();
+                SimProcess process = simulation.anyProcess();
                 connection = process == null ? null : connect(process);
             } else if (random.nextInt(10) == 0 && !simulation.isQuiet()) {
                 // Not while all is quiet: the request would make the member look for events again.
@@ -98,7 +98,7 @@ final class SimWatcher {
         });
     }
 
-    private SimWatchStream connect(SimMember.Process member) {
+    private SimWatchStream connect(SimProcess member) {
         SimWatchStream stream = new SimWatchStream(simulation, scheduler, member, this::receive);
         stream.request(WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()

@@ -68,7 +68,7 @@ final class Simulation {
     private final List<SimWatcher> watchers = new ArrayList<>();
     private Faults faults;
     private final Reconfigurations operator;
-    private final SimMember.World world;
+    private final World world;
     private final @Nullable DiskFaults diskFaults;
     private final long clusterId;
     private final Administrator administrator;
@@ -124,7 +124,7 @@ final class Simulation {
         }
         founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
         clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
-        world = new SimMember.World(
+        world = new World(
                 scheduler,
                 network,
                 options,
@@ -224,7 +224,7 @@ final class Simulation {
                         text.append(member).append(": ").append(member.limits()).append('\n'));
         text.append(scheduler.trace());
         for (SimMember member : members.values()) {
-            SimMember.Process process = member.process();
+            SimProcess process = member.process();
             text.append('\n').append(member).append(": ").append(process == null ? "down" : process.raftStatus());
         }
         return text.toString();
@@ -263,7 +263,8 @@ final class Simulation {
         stoppedDisks.put(member.address(), until);
     }
 
-    SimMember.@Nullable Process anyProcess() {
+    @Nullable
+    SimProcess anyProcess() {
         List<SimMember> running =
                 members.values().stream().filter(SimMember::serves).toList();
         return running.isEmpty()
@@ -272,15 +273,17 @@ final class Simulation {
     }
 
     /** A member that considers itself the leader and is not paused, if there is one. */
-    SimMember.@Nullable Process anyLeader() {
+    @Nullable
+    SimProcess anyLeader() {
         return anyLeader(true);
     }
 
     /** @param awake whether paused members are excluded */
-    SimMember.@Nullable Process anyLeader(boolean awake) {
-        List<SimMember.Process> leaders = new ArrayList<>();
+    @Nullable
+    SimProcess anyLeader(boolean awake) {
+        List<SimProcess> leaders = new ArrayList<>();
         for (SimMember member : members.values()) {
-            SimMember.Process process = member.process();
+            SimProcess process = member.process();
             if (process != null && (process.isAwake() || !awake) && process.status.leader() == member.id()) {
                 leaders.add(process);
             }
@@ -373,7 +376,7 @@ final class Simulation {
         SimMember machine = newMember(replica);
         for (int i = 0; i < ELECTIONS_SECONDS_MAX; i++) {
             scheduler.runUntil(scheduler.now() + SECOND);
-            SimMember.Process leader = anyLeader();
+            SimProcess leader = anyLeader();
             if (leader != null && leader.cluster.view().member(replica.id()) != null) {
                 machine.start();
                 return;
@@ -463,7 +466,7 @@ final class Simulation {
     /** What has not come to its end yet; null if all has. */
     private @Nullable String unrest() {
         for (SimMember member : members.values()) {
-            SimMember.Process process = member.process();
+            SimProcess process = member.process();
             String open = process == null ? null : process.requests.anyOpen();
             if (open != null) {
                 return "liveness: " + member + " has not answered " + open;
@@ -492,9 +495,9 @@ final class Simulation {
     private void readEverywhere() {
         long nanosMax = 1_000_000 * options.workload().readMillisMax() / members.size();
         scheduler.after(random.nextLong(nanosMax), "reader", () -> {
-            SimMember.Process process = calm ? null : anyProcess();
+            SimProcess process = calm ? null : anyProcess();
             if (process != null) {
-                process.read(Conversions.unheard());
+                process.services.read(Conversions.unheard());
             }
             readEverywhere();
         });
@@ -552,12 +555,12 @@ final class Simulation {
     /** Compacts the history of keys from time to time, sometimes completely. */
     private void compact() {
         scheduler.after(SECOND / 4 + random.nextLong(2 * SECOND), "compaction", () -> {
-            SimMember.Process process = quiet ? null : anyProcess();
+            SimProcess process = quiet ? null : anyProcess();
             if (process != null) {
                 long revision =
                         Math.max(1, process.store.currentRevision() - random.nextInt(random.nextBoolean() ? 3 : 20));
                 journal.compacting(revision);
-                process.propose(
+                process.services.propose(
                         Conversions.compaction(revision),
                         Administrator.ROOT,
                         Completion.of(
@@ -573,7 +576,7 @@ final class Simulation {
 
     private void defragment() {
         scheduler.after(random.nextLong(20 * SECOND), "defragmentation", () -> {
-            SimMember.Process process = calm ? null : anyProcess();
+            SimProcess process = calm ? null : anyProcess();
             if (process != null) {
                 process.defragment();
             }
@@ -602,9 +605,9 @@ final class Simulation {
 
     /** Starts machines for members that were added last, and stops members that were removed without learning of it. */
     private void settleMembership() {
-        SimMember.Process newest = null;
+        SimProcess newest = null;
         for (SimMember member : members.values()) {
-            SimMember.Process process = member.process();
+            SimProcess process = member.process();
             if (process != null && (newest == null || process.apply.appliedIndex() > newest.apply.appliedIndex())) {
                 newest = process;
             }

@@ -2,9 +2,10 @@
  * Simulates complete clusters in one thread, determined by one seed: the real Raft core, loops, log and stores run on a
  * simulated clock, network and disk, with clients whose histories are checked.
  *
- * <p>Read first: {@link dev.cairn.simulation.Simulation} (one run), {@link dev.cairn.simulation.SimMember} (the
- * server's own core of a member, and its simulated environment), {@link dev.cairn.simulation.SimScheduler} (time and
- * random numbers), {@link dev.cairn.simulation.FaultMix} (the kinds of fault),
+ * <p>Read first: {@link dev.cairn.simulation.Simulation} (one run), {@link dev.cairn.simulation.SimMember} (a
+ * machine), {@link dev.cairn.simulation.SimProcess} (the server's own core of a member, in its simulated
+ * environment), {@link dev.cairn.simulation.SimScheduler} (time and
+ * random numbers), {@link dev.cairn.simulation.plan.FaultMix} (the kinds of fault),
  * {@link dev.cairn.simulation.plan.DrawnLimits} (the thresholds of a run),
  * {@link dev.cairn.simulation.MemberChecks} (what is checked after each step),
  * {@link dev.cairn.simulation.PlantedBug} (the bugs that it must find).

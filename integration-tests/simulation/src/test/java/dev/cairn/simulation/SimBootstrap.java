@@ -1,0 +1,112 @@
+package dev.cairn.simulation;
+
+import dev.cairn.member.RecoveredState;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.EmptiedDirectoryException;
+import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.mvcc.DamagedStoreException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+
+/** Stands for the part of the server's start that decides whether a member founds, joins or restarts, and its ID. */
+final class SimBootstrap {
+    private final World world;
+    private final SimMember machine;
+    private final Member first;
+    private MemberIdentity identity;
+
+    /** Whether a start on an empty disk founds the cluster. */
+    private boolean founds;
+
+    /** @param first the member that the machine is set up for */
+    SimBootstrap(World world, SimMember machine, long clusterId, Member first) {
+        this.world = world;
+        this.machine = machine;
+        this.first = first;
+        identity = new MemberIdentity(clusterId, first.id());
+        founds = isFounder();
+    }
+
+    MemberIdentity identity() {
+        return identity;
+    }
+
+    boolean isFounder() {
+        return world.founders().contains(first);
+    }
+
+    /** The peer URLs of the other members according to the flags. */
+    List<String> configuredPeers() {
+        return world.founders().stream()
+                .filter(founder -> !founder.equals(first))
+                .flatMap(founder -> founder.peerUrls().stream())
+                .toList();
+    }
+
+    /** The disk was replaced. The next start founds the cluster under the first ID, or joins under the current one. */
+    void reset(boolean withFirstId) {
+        founds = withFirstId;
+        identity = new MemberIdentity(identity.clusterId(), withFirstId ? first.id() : identity.memberId());
+    }
+
+    /** Opens or creates the files without asking anybody. */
+    RecoveredState open() throws IOException, StartException {
+        List<Member> founders = founds ? world.founders() : List.of();
+        return opened(
+                machine.storage().open(machine.config(), machine.limits().loops(), identity, founders, world.bug()));
+    }
+
+    /** Opens or creates the files as the record of a repair demands. */
+    RecoveredState openSupervised() throws IOException, StartException {
+        SimStorage storage = machine.storage();
+        RepairRecord record = storage.repairRecord();
+        if (record.step() == RepairRecord.Step.ASKING && world.bug().decidesOnce()) {
+            throw new DamagedStoreException(record.reason().text());
+        }
+        if (record.step() == RepairRecord.Step.JOINING) {
+            machine.volume().remember("");
+            return opened(storage.rejoin(machine.config(), machine.limits().loops(), record, world.bug()));
+        }
+        if (world.mishaps() && !storage.hasLog()) {
+            askPeers();
+        }
+        return open();
+    }
+
+    private RecoveredState opened(RecoveredState state) {
+        identity = state.identity();
+        return state;
+    }
+
+    /** As the server's start without a log. The other runs take the worst case, in which no peer responds. */
+    private void askPeers() throws StartException {
+        List<Member> running = configuredPeers().stream()
+                .map(url -> world.machineAt().apply(url).process())
+                .filter(Objects::nonNull)
+                .findFirst()
+                .map(peer -> peer.cluster.view().members())
+                .orElse(List.of());
+        Member own = running.stream()
+                .filter(member -> member.hasAnyOf(first.peerUrls()))
+                .findFirst()
+                .orElse(null);
+        long ownId = own == null ? 0 : own.id();
+        boolean started = own != null && !own.clientUrls().isEmpty();
+        boolean serves =
+                running.stream().anyMatch(member -> !member.clientUrls().isEmpty());
+        if (machine.config().autoRepair()
+                && machine.config().repairEmptyDataDir()
+                && (started || founds && serves && ownId != first.id())) {
+            throw new EmptiedDirectoryException(running);
+        }
+        // A twin does not get as far as the network.
+        if (world.machineAt().apply(machine.url()) != machine
+                || (founds ? started && ownId == first.id() : own == null)) {
+            throw new StartException("the cluster does not expect this member");
+        }
+        identity = new MemberIdentity(identity.clusterId(), founds ? first.id() : ownId);
+    }
+}

@@ -1,0 +1,114 @@
+package dev.cairn.simulation;
+
+import dev.cairn.member.RecoveredState;
+import dev.cairn.member.identity.DirectoryGuard;
+import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.thread.Duty;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Stands for the part of the peer transport in which members present their directory IDs to each other. The server's
+ * own {@link DirectoryGuard} decides.
+ */
+final class SimHandshakes {
+    private static final long DIAL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(600);
+
+    private final World world;
+    private final SimScheduler scheduler;
+    private final SimProcess process;
+    private final SimMember machine;
+    private final DirectoryGuard guard;
+
+    SimHandshakes(World world, SimProcess process, RecoveredState boot, SplittableRandom chance) throws IOException {
+        this.world = world;
+        this.process = process;
+        scheduler = world.scheduler();
+        machine = process.member();
+        if (world.bug().losesDirectoryId()) {
+            Files.deleteIfExists(boot.walDirectory().resolve(DirectoryIdFile.NAME));
+        }
+        DirectoryIdFile file = new DirectoryIdFile(boot.walDirectory(), boot.identity(), chance::nextLong);
+        Runnable wake = process.threads.slot(SimThreads.Loop.HOUSEKEEPING)::wake;
+        guard = new DirectoryGuard(machine.config(), file, process.cluster::view, process.inbox, wake, this::afterSync);
+        // The start waits for its syncs.
+        process.threads.pauseUntil(machine.disk().freeAt());
+        remember(() -> {});
+    }
+
+    /** Begins to dial the peers, and returns the duty for the housekeeping loop. */
+    Duty start() {
+        process.published().thenRun(guard::published).thenRun(machine.volume()::served);
+        dial();
+        return guard;
+    }
+
+    /** The directory IDs that the member presents. */
+    String introduction() {
+        return guard.introduction();
+    }
+
+    private void afterSync(Runnable task) {
+        if (world.bug().trustsIdsUnsynced()) {
+            task.run();
+        }
+        remember(task);
+    }
+
+    private void remember(Runnable then) {
+        String ids = introduction();
+        scheduler.at(machine.disk().freeAt(), "remembered", () -> {
+            if (process.isAlive()) {
+                machine.volume().remember(ids);
+                then.run();
+            }
+        });
+    }
+
+    boolean admits(long sender, String introduction) {
+        return !hasRemoved(sender, introduction) && guard.admits(world.bug().onIntroduction(introduction));
+    }
+
+    /** As in the peer transport, a member with that ID in another founding was not removed. */
+    private boolean hasRemoved(long sender, String introduction) {
+        return process.cluster.view().removed().contains(sender) && !guard.isForeign(introduction);
+    }
+
+    /** Stands for the requests that open streams, and for the probes. */
+    private void dial() {
+        scheduler.at(process.threads.awakeAt() + scheduler.random().nextLong(DIAL_NANOS_MAX), "dial", () -> {
+            List<String> urls = process.cluster.view().members().stream()
+                    .map(member -> member.peerUrls().get(0))
+                    .toList();
+            // A member that joins learns from these peers that it was removed.
+            for (String url : urls.isEmpty() ? machine.bootstrap().configuredPeers() : urls) {
+                SimMember other = world.machineAt().apply(url);
+                SimProcess peer = other.process();
+                boolean answers = peer != null && peer != process && peer.isAwake();
+                if (answers
+                        && process.isAlive()
+                        && process.isAwake()
+                        && world.network().connects(machine.address(), other.address())) {
+                    meet(Objects.requireNonNull(peer).handshakes());
+                }
+            }
+            if (process.isAlive()) {
+                dial();
+            }
+        });
+    }
+
+    private void meet(SimHandshakes peer) {
+        String introduction = introduction();
+        if (peer.hasRemoved(machine.id(), introduction)) {
+            machine.noticeRemoval(process);
+        } else {
+            peer.admits(machine.id(), introduction);
+            admits(peer.machine.id(), peer.introduction());
+        }
+    }
+}

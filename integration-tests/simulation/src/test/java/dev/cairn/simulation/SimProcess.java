@@ -1,0 +1,197 @@
+package dev.cairn.simulation;
+
+import dev.cairn.auth.password.PasswordHasher;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.lease.Lessor;
+import dev.cairn.member.MemberCore;
+import dev.cairn.member.RecoveredState;
+import dev.cairn.member.access.TokenProviders;
+import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.apply.ApplyLoop;
+import dev.cairn.member.loop.Proposals;
+import dev.cairn.member.loop.RaftControl;
+import dev.cairn.member.loop.RaftInbox;
+import dev.cairn.member.loop.ReadIndexQueue;
+import dev.cairn.member.loop.StatusBoard;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.meter.MemberMeter;
+import dev.cairn.member.repair.Supervisor;
+import dev.cairn.member.thread.Duty;
+import dev.cairn.mvcc.DamagedStoreException;
+import dev.cairn.mvcc.backend.BackendException;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.RaftStatus;
+import dev.cairn.simulation.SimThreads.Loop;
+import dev.cairn.simulation.device.SimSecureRandom;
+import dev.cairn.simulation.plan.Losses;
+import dev.cairn.storage.install.IncomingSnapshots;
+import dev.cairn.watch.WatchHub;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A running member: the server's own core on {@link SimThreads}, in a {@link SimEnvironment}. Its fields are the parts
+ * of the core that clients and checks use.
+ */
+final class SimProcess {
+    /** Most polls of the flushing loop find nothing to do, and they would be a third of all events. */
+    private static final long FLUSH_LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
+
+    /** A step of the scan for leased keys takes no time here, so entries would never be applied between two steps. */
+    private static final long SCAN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+
+    final MvccStore store;
+    final Cluster cluster;
+    final StatusBoard status;
+    final Proposals proposals;
+    final RaftControl control;
+    final ReadIndexQueue reads;
+    final Lessor lessor;
+    final LeaseRenewals renewals;
+    final WatchHub watches;
+    final RaftInbox inbox;
+    final ApplyLoop apply;
+    final IncomingSnapshots incoming;
+    final MemberCore core;
+    final SimThreads threads;
+    final SimServices services;
+    final MemberChecks checks;
+    final OpenRequests requests;
+    final boolean used;
+    final CompletableFuture<Void> removal = new CompletableFuture<>();
+    final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+    private final World world;
+    private final SimMember machine;
+    private final @Nullable SimHandshakes handshakes;
+    private long writingSince;
+
+    SimProcess(World world, SimMember machine, RecoveredState boot) throws IOException {
+        this.world = world;
+        this.machine = machine;
+        SplittableRandom chance = world.scheduler().random().split();
+        ServerConfig config = machine.config();
+        threads = new SimThreads(world.scheduler(), machine, this::isAlive);
+        store = boot.store();
+        used = Supervisor.isUsed(store);
+        incoming = machine.storage().incoming(boot);
+        core = new MemberCore(
+                config,
+                boot,
+                TokenProviders.none(),
+                new PasswordHasher(new SimSecureRandom(chance.split()), config.bcryptCost()),
+                new MemberMeter(world.metrics(), machine.id(), config),
+                new SimEnvironment(world, machine, this, chance));
+        cluster = core.replication().cluster();
+        status = core.replication().status();
+        proposals = core.replication().proposals();
+        control = core.replication().control();
+        reads = core.replication().reads();
+        lessor = core.leases().lessor();
+        renewals = core.leases().renewals();
+        watches = core.stateMachine().watches();
+        inbox = core.replication().inbox();
+        apply = core.stateMachine().apply();
+        requests = new OpenRequests(machine, world.scheduler(), world.options());
+        checks = new MemberChecks(world, machine, core, boot);
+        services = new SimServices(world, this);
+        handshakes = world.losses() == null ? null : new SimHandshakes(world, this, boot, chance);
+        startLoops();
+        core.publish();
+    }
+
+    private void startLoops() {
+        threads.slot(Loop.RAFT).start(List.of(core.raftLoop(), core.timeouts(), this::observe));
+        threads.slot(Loop.LOG).start(List.of(this::log));
+        threads.slot(Loop.LOG_READER).start(List.of(core.replication().logReader()));
+        threads.slot(Loop.APPLY).oversleep(SCAN_PAUSE_NANOS);
+        threads.slot(Loop.APPLY).start(List.of(apply));
+        threads.slot(Loop.FLUSH).oversleep(FLUSH_LATE_NANOS);
+        threads.slot(Loop.FLUSH).start(core.flushing());
+        threads.slot(Loop.WATCH).start(List.of(core.watching()));
+        List<Duty> duties = new ArrayList<>(core.duties());
+        duties.add(core.stallHandOver(this::logBusyNanos, () -> 0));
+        duties.addAll(world.bug().dutiesOf(this));
+        if (handshakes != null) {
+            duties.add(handshakes.start());
+        }
+        threads.slot(Loop.HOUSEKEEPING).start(duties);
+    }
+
+    private int log(long now) throws Exception {
+        int work = core.replication().log().doWork(now);
+        writingSince = now;
+        threads.slot(Loop.LOG).busyUntil(machine.disk().freeAt());
+        return work;
+    }
+
+    private long logBusyNanos(long now) {
+        return machine.disk().freeAt() > world.scheduler().now() ? now - writingSince : 0;
+    }
+
+    /** Runs after each round of the Raft loop. */
+    private int observe(long now) {
+        checks.afterRound();
+        requests.afterRound();
+        return 0;
+    }
+
+    SimMember member() {
+        return machine;
+    }
+
+    /** Only a run with {@link Losses} has them. */
+    SimHandshakes handshakes() {
+        return Objects.requireNonNull(handshakes);
+    }
+
+    boolean isAlive() {
+        return machine.process() == this;
+    }
+
+    boolean isAwake() {
+        return threads.isAwake();
+    }
+
+    /** Runs a task soon, like a separate thread would. */
+    void execute(Runnable task) {
+        threads.execute(task);
+    }
+
+    CompletableFuture<Void> published() {
+        return core.published();
+    }
+
+    RaftStatus raftStatus() {
+        return core.raft().status();
+    }
+
+    void transferLeadership(long to) {
+        control.transferLeadership(to, Conversions.unheard());
+    }
+
+    /** Returns false if that meets damage. The model takes the worst case, a page that crashes the member. */
+    boolean readsWholeStore() {
+        if (machine.storage().hasUnreadDamage()) {
+            execute(() -> machine.failed(new DamagedStoreException("found while the whole store was read")));
+        }
+        return !machine.storage().hasUnreadDamage();
+    }
+
+    /** As the call of an operator, which may fail for lack of space. */
+    void defragment() {
+        execute(() -> {
+            try {
+                store.defragment();
+            } catch (BackendException e) {
+                world.scheduler().note(machine + " cannot defragment");
+            }
+        });
+    }
+}
