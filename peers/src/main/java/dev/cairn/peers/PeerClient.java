@@ -117,6 +117,9 @@ public final class PeerClient implements AutoCloseable {
                             limit,
                             result -> {
                                 ended.set(true);
+                                if (sent.containsValue("connection", "close", true)) {
+                                    connection.close();
+                                }
                                 giveBack(address, connection);
                                 finish(reply, result);
                             }));

@@ -1,6 +1,7 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.Repair;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
@@ -77,6 +78,11 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
     }
 
     @Override
+    public void presenceAt(String url, Consumer<@Nullable Presence> reply) {
+        throw new AssertionError("no simulated member has --auto-join");
+    }
+
+    @Override
     public String token() {
         return machine.port().token();
     }
@@ -109,6 +115,7 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
                     .serve(
                             request,
                             member -> true,
+                            true,
                             answer -> world.network()
                                     .call(
                                             peer.address(),

@@ -554,6 +554,18 @@ final class Options {
 
     // Console, accounting and audit: options that etcd does not have
 
+    static final Option<Boolean> AUTO_JOIN = bool(
+            "auto-join",
+            "false",
+            Section.OPERATIONS,
+            "With an empty data directory, join the cluster that the peers in --initial-cluster run, or found it if"
+                    + " all of them are empty. Implies --auto-repair and --repair-empty-data-dir.");
+    static final Option<String> INITIAL_ROOT_PASSWORD_FILE = string(
+            "initial-root-password-file",
+            "",
+            Section.OPERATIONS,
+            "Before serving clients, create root with the password in this file and enable authentication, unless"
+                    + " that was done before. With --auto-join, the password also entitles this member to join.");
     static final Option<Boolean> AUTO_REPAIR = bool(
             "auto-repair",
             "false",
@@ -569,7 +581,7 @@ final class Options {
             "allow-replacements",
             "true",
             Section.OPERATIONS,
-            "Replace other members that ask for it because of their --auto-repair.");
+            "Replace or add other members that ask for it because of their --auto-repair or --auto-join.");
     static final Option<String> CONSOLE = string(
             "console",
             "",

@@ -428,12 +428,23 @@ public final class ServerConfig {
         return toInt(values.get(Options.MAX_LEARNERS));
     }
 
+    /** False with {@code --force-new-cluster}, with which the operator has chosen this member's files. */
+    public boolean autoJoin() {
+        return values.get(Options.AUTO_JOIN) && !forceNewCluster();
+    }
+
+    public Optional<Path> initialRootPasswordFile() {
+        return Optional.of(values.get(Options.INITIAL_ROOT_PASSWORD_FILE))
+                .filter(file -> !file.isEmpty())
+                .map(Path::of);
+    }
+
     public boolean autoRepair() {
-        return values.get(Options.AUTO_REPAIR);
+        return values.get(Options.AUTO_REPAIR) || values.get(Options.AUTO_JOIN);
     }
 
     public boolean repairEmptyDataDir() {
-        return values.get(Options.REPAIR_EMPTY_DATA_DIR);
+        return values.get(Options.REPAIR_EMPTY_DATA_DIR) || values.get(Options.AUTO_JOIN);
     }
 
     public boolean allowReplacements() {

@@ -74,6 +74,7 @@ final class Validation {
         compaction(values);
         features(values);
         replica(values);
+        autoJoin(values);
         backups(values, notices);
         UploadSettings.of(values);
         ConsoleMode.parse(values.get(Options.CONSOLE));
@@ -292,6 +293,22 @@ final class Validation {
         }
         if (!mode.equals("periodic") && !mode.equals("revision")) {
             throw new ConfigException("unknown auto-compaction-mode " + GoText.quote(mode));
+        }
+    }
+
+    private static void autoJoin(Values values) throws ConfigException {
+        if (!values.get(Options.AUTO_JOIN)) {
+            return;
+        }
+        if (!values.get(Options.DISCOVERY_ENDPOINTS).isEmpty()
+                || !values.get(Options.DISCOVERY_SRV).isEmpty()
+                || !values.get(Options.DISCOVERY).isEmpty()) {
+            throw new ConfigException("--auto-join cannot be used with discovery; list the members in --initial-cluster");
+        }
+        for (Option<Boolean> implied : List.of(Options.AUTO_REPAIR, Options.REPAIR_EMPTY_DATA_DIR)) {
+            if (values.isGiven(implied) && !values.get(implied)) {
+                throw new ConfigException("--auto-join implies --" + implied.name + ", which is set to false");
+            }
         }
     }
 

@@ -1,11 +1,13 @@
 package dev.cairn.server;
 
 import dev.cairn.auth.AuthSnapshot;
+import dev.cairn.config.PasswordFile;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
+import dev.cairn.member.access.InitialRoot;
 import dev.cairn.member.access.RootProposer;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.StartException;
@@ -33,6 +35,8 @@ import dev.cairn.transport.tls.PeerTls;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +57,7 @@ public final class EtcdServer implements AutoCloseable {
     private final Logins logins;
     private final ClientServices services;
     private final List<Extension> extensions;
+    private final @Nullable InitialRoot initialRoot;
     private final Scrub scrub;
     private final Watchdog watchdog;
     private final CompletableFuture<Void> published;
@@ -68,6 +73,7 @@ public final class EtcdServer implements AutoCloseable {
      */
     public EtcdServer(ServerConfig config, MemoryPlan memory, Metrics metrics, PeerTls peerTls, MemberHost host)
             throws StartException, InterruptedException {
+        String rootPassword = rootPassword(config);
         resources = new ServerResources(config, memory, metrics, peerTls, host, () -> status().isAlone());
         core = newCore();
         replication = core.replication();
@@ -75,7 +81,9 @@ public final class EtcdServer implements AutoCloseable {
         core.published().thenRun(resources.peers.directories()::published);
         logins = new Logins(resources, core.accessControl());
         AdminExtension admin = new AdminExtension(resources, core, this::stall);
-        published = core.published().thenCompose(done -> admin.awaitQuotas());
+        initialRoot = rootPassword == null ? null : logins.initialRoot(rootPassword, rootProposer());
+        published = (initialRoot == null ? core.published() : initialRoot.done())
+                .thenCompose(done -> admin.awaitQuotas());
         services = new ClientServices(resources, core, logins, admin.clients(), this::stall);
         extensions = newExtensions(admin);
         scrub = newScrub();
@@ -86,6 +94,16 @@ public final class EtcdServer implements AutoCloseable {
         } catch (StartException | RuntimeException e) {
             close();
             throw e;
+        }
+    }
+
+    /** Reads the file before anything is opened, so that a fault in it leaves no cluster without users. */
+    private static @Nullable String rootPassword(ServerConfig config) throws StartException {
+        Path file = config.initialRootPasswordFile().orElse(null);
+        try {
+            return file == null ? null : PasswordFile.read(file);
+        } catch (IOException e) {
+            throw new StartException("--initial-root-password-file: " + e.getMessage(), e);
         }
     }
 
@@ -162,6 +180,11 @@ public final class EtcdServer implements AutoCloseable {
         housekeeping.addAll(List.of(resources.peers.directories(), services.renewalDuty(now)));
         housekeeping.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), now, scrub::followUp));
         housekeeping.add(core.damageHandOver(resources.peers.outgoingSnapshots()));
+        InitialRoot root = initialRoot;
+        if (root != null) {
+            housekeeping.add(PeriodicDuties.onlyEvery(
+                    InitialRoot.CHECK_NANOS, now, () -> root.check(core.published().isDone())));
+        }
         extensions.forEach(extension -> housekeeping.addAll(extension.duties(now)));
         threads.house.start(housekeeping);
         threads.scrub.start(List.of(replication.logReader(), scrub));
@@ -193,7 +216,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** The HTTP endpoints of the peer port. */
     HttpHandler peerContent() {
-        return PeerPortHandlers.of(resources, core, services.promotion(), extensions);
+        return PeerPortHandlers.of(resources, core, services.promotion(), logins, extensions);
     }
 
     /** Completes when the member has published its attributes to the cluster and may serve clients. */

@@ -1,9 +1,12 @@
 package dev.cairn.server;
 
+import dev.cairn.auth.AuthException;
+import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.auth.password.PasswordVerifier;
 import dev.cairn.member.AccessControl;
 import dev.cairn.member.Replication;
+import dev.cairn.member.access.InitialRoot;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.meter.QueueMetrics;
@@ -14,7 +17,10 @@ import dev.cairn.telemetry.tracing.Tracing;
 import dev.cairn.threads.FairExecutor;
 import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.Requesters;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
+import org.jspecify.annotations.Nullable;
 
 /** Checks and hashes passwords for the services. Created by one thread; the parts that it returns are thread-safe. */
 final class Logins implements AutoCloseable {
@@ -51,6 +57,27 @@ final class Logins implements AutoCloseable {
                 replication.reads(),
                 TracedProposer.of(tracing, replication.internalProposer()));
         return new AuthService(control.withinMemory(asCaller), login, hasher, inTurn, headers);
+    }
+
+    /** @param proposer has the permissions of root */
+    InitialRoot initialRoot(String password, Proposer proposer) {
+        return new InitialRoot(password, hasher, control.users()::snapshot, proposer, passwords);
+    }
+
+    /** Whether a caller with this password of root, or with none, could add a member through the client port. */
+    CompletionStage<Boolean> mayAddMembers(@Nullable String rootPassword) {
+        AuthSnapshot now = control.users().snapshot();
+        if (!now.isEnabled() || rootPassword == null) {
+            return CompletableFuture.completedFuture(!now.isEnabled());
+        }
+        try {
+            return verifier.verify(
+                            now.passwordOf(AuthSnapshot.ROOT), rootPassword, now.revision(), inTurn.of(this), () -> false)
+                    .exceptionally(failure -> false);
+        } catch (AuthException e) {
+            // Root has no password.
+            return CompletableFuture.completedFuture(false);
+        }
     }
 
     /** The parts that the v2 API needs for users. */

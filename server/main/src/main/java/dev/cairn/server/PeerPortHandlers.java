@@ -19,7 +19,7 @@ import java.util.List;
 final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
-    static HttpHandler of(ServerResources resources, MemberCore core, Promotion promotion, List<Extension> extensions) {
+    static HttpHandler of(ServerResources resources, MemberCore core, Promotion promotion, Logins logins, List<Extension> extensions) {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();
@@ -35,7 +35,7 @@ final class PeerPortHandlers {
         Router router = new PeerHandlers(cluster, hashes, reads, promotion, resources.pools.fullScans)
                 .router(forwarding, () -> versions(cluster));
         extensions.forEach(extension -> extension.addPeerRoutes(router));
-        resources.peers.repairs().addTo(router, core.replacements());
+        resources.peers.repairs().addTo(router, core.replacements(), logins::mayAddMembers);
         return router;
     }
 

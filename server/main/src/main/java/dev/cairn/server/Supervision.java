@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -127,7 +128,8 @@ public final class Supervision implements Supervisor.Host {
             opened.push(() -> metricsPort.stop(Duration.ZERO));
             metricsPort.serveMetrics();
             if (listens) {
-                PeerPort port = PeerPort.bind(config, loops, tls.listeners(), transport::routes, () -> null);
+                Router routes = transport.routes(supervisor::presence);
+                PeerPort port = PeerPort.bind(config, loops, tls.listeners(), () -> routes, () -> null);
                 opened.push(() -> port.stop(Duration.ZERO));
                 port.serve();
             }
@@ -145,14 +147,15 @@ public final class Supervision implements Supervisor.Host {
         Metrics waiting = metrics;
         StatusHandlers.addMetrics(router, () -> waiting.scrape(loader));
         router.get("/livez", request -> completedFuture(HttpResponse.plain(200, "ok\n")));
-        Supplier<String> failed = () -> "[-]repair failed: " + supervisor.waitingFor() + "\n\n";
+        Supplier<String> failed = () -> "[-]" + supervisor.activity() + " failed: " + supervisor.waitingFor() + "\n\n";
         router.get("/readyz", request -> completedFuture(HttpResponse.plain(503, failed.get())));
         router.get("/health", request -> {
             // Older manifests use this form as their liveness probe.
             List<String> serializable = request.parameters().getOrDefault("serializable", List.of());
             boolean alive = serializable.contains("true");
             JsonWriter json = new JsonWriter().beginObject().field("health", Boolean.toString(alive));
-            json.field("reason", alive ? "" : "REPAIR: " + supervisor.waitingFor());
+            String reason = supervisor.activity().toUpperCase(Locale.ROOT) + ": " + supervisor.waitingFor();
+            json.field("reason", alive ? "" : reason);
             String body = json.endObject().toString();
             return completedFuture(alive ? HttpResponse.text(200, body) : HttpResponse.plain(503, body + "\n"));
         });

@@ -11,7 +11,9 @@ import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
+import dev.cairn.member.repair.EmptiedDirectoryException;
 import dev.cairn.member.repair.RepairFiles;
+import dev.cairn.member.repair.RepairReason;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.memory.MemoryCap;
 import dev.cairn.memory.MemoryPlan;
@@ -33,7 +35,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides how the member starts, as in etcd. With a log it restarts, and the cluster flags have no effect. Without a
  * log it founds the cluster that the flags describe, or joins it if it already runs ({@link InitialMembership}). A
- * member that a repair has replaced joins under the ID in its {@link RepairRecord}. {@link Recovery} creates or
+ * member that a repair has replaced joins under the ID in its {@link RepairRecord}. With {@code --auto-join}, that
+ * record also decides whether a member without a log founds or joins. {@link Recovery} creates or
  * recovers the log and the store.
  */
 public final class Bootstrap {
@@ -122,6 +125,8 @@ public final class Bootstrap {
             RepairRecord repair = repairFiles.load();
             if (repair.step() == RepairRecord.Step.JOINING) {
                 result = rejoin(directory, recovery, repairFiles, repair);
+            } else if (repair.step() == RepairRecord.Step.FOUNDING) {
+                result = found(config, directory, recovery, repairFiles, repair);
             } else if (directory.hasLog()) {
                 result = restart(config, directory, recovery);
             } else {
@@ -145,27 +150,45 @@ public final class Bootstrap {
     private static Result begin(
             ServerConfig config, DataDirectory directory, Recovery recovery, BootstrapServices services)
             throws IOException, StartException, InterruptedException {
+        checkEmpty(config, directory, recovery);
+        if (config.autoJoin()) {
+            throw new EmptiedDirectoryException(List.of());
+        }
+        InitialMembership founders = new InitialMembership(config, services);
+        boolean founds = config.foundsCluster();
+        InitialMembership.Membership membership = founds ? founders.found() : founders.join(REQUEST_LIMIT);
+        MemberIdentity identity = membership.identity();
+        logStart("starting local member", identity);
+        return founds
+                ? new Result(recovery.create(identity, membership.members()), directory, List.of())
+                : new Result(recovery.create(identity, List.of()), directory, membership.members());
+    }
+
+    private static void checkEmpty(ServerConfig config, DataDirectory directory, Recovery recovery)
+            throws StartException {
         if (directory.hasStore() && !recovery.isStoreUnused()) {
             throw withoutLog(config, directory, "a store (member/lmdb)");
         }
         if (Files.exists(directory.etcdDatabase())) {
             throw withoutLog(config, directory, "an etcd database (member/snap/db)");
         }
-        InitialMembership founders = new InitialMembership(config, services);
-        boolean founds = config.foundsCluster();
-        InitialMembership.Membership membership = founds ? founders.found() : founders.join(REQUEST_LIMIT);
-        MemberIdentity identity = membership.identity();
-        LOG.atInfo()
-                .setMessage("starting local member")
-                .addKeyValue("local-member-id", MemberIdentity.hex(identity.memberId()))
-                .addKeyValue("cluster-id", MemberIdentity.hex(identity.clusterId()))
-                .log();
-        return founds
-                ? new Result(recovery.create(identity, membership.members()), directory, List.of())
-                : new Result(recovery.create(identity, List.of()), directory, membership.members());
     }
 
-    /** Joins under the ID that a repair has obtained. The cluster flags have no effect. */
+    /** Founds the cluster on which the empty members have agreed. The cluster flags have no effect. */
+    private static Result found(
+            ServerConfig config, DataDirectory directory, Recovery recovery, RepairFiles files, RepairRecord plan)
+            throws IOException, StartException {
+        boolean hasLog = directory.hasLog();
+        if (!hasLog) {
+            checkEmpty(config, directory, recovery);
+        }
+        RecoveredState state = hasLog ? recovery.restart() : recovery.create(plan.identity(), plan.members());
+        finishStep(state, files, plan);
+        logStart("join: founding the cluster", plan.identity());
+        return new Result(state, directory, List.of());
+    }
+
+    /** Joins under the ID that the cluster has given to the member. The cluster flags have no effect. */
     private static Result rejoin(DataDirectory directory, Recovery recovery, RepairFiles files, RepairRecord repair)
             throws IOException, StartException {
         FailPoint.REPAIR_BEFORE_JOIN.hit();
@@ -173,22 +196,30 @@ public final class Bootstrap {
             files.deleteNewStore(directory.lmdb());
         }
         RecoveredState state = directory.hasLog() ? recovery.restart() : recovery.create(repair.identity(), List.of());
+        finishStep(state, files, repair);
+        boolean isRepair = !repair.reason().equals(RepairReason.NONE);
+        logStart((isRepair ? "repair" : "join") + ": joining the cluster", repair.identity());
+        return new Result(state, directory, repair.members());
+    }
+
+    /** Resets the step of the record before the member runs. From then on, a missing log is a loss. */
+    private static void finishStep(RecoveredState state, RepairFiles files, RepairRecord record) throws IOException {
         try {
             FailPoint.REPAIR_AFTER_JOIN.hit();
-            // Before the member runs: from then on, a missing log is a loss.
-            files.save(repair.at(RepairRecord.Step.NONE));
+            files.save(record.at(RepairRecord.Step.NONE));
         } catch (IOException e) {
             state.store().close();
             Recovery.closeQuietly(state.wal());
             throw e;
         }
+    }
+
+    private static void logStart(String message, MemberIdentity identity) {
         LOG.atInfo()
-                .setMessage("repair: joining the cluster")
-                .addKeyValue(
-                        "local-member-id", MemberIdentity.hex(repair.identity().memberId()))
-                .addKeyValue("cluster-id", MemberIdentity.hex(repair.identity().clusterId()))
+                .setMessage(message)
+                .addKeyValue("local-member-id", MemberIdentity.hex(identity.memberId()))
+                .addKeyValue("cluster-id", MemberIdentity.hex(identity.clusterId()))
                 .log();
-        return new Result(state, directory, repair.members());
     }
 
     private static Result restart(ServerConfig config, DataDirectory directory, Recovery recovery)

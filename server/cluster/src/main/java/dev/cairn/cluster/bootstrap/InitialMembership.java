@@ -13,12 +13,12 @@ import dev.cairn.config.InitialCluster;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.DiscoveryException;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Founders;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.EmptiedDirectoryException;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.storage.directory.AdvertisedUrls;
-import dev.cairn.storage.directory.FoundingLog;
 import dev.cairn.storage.directory.PeerUrlComparison;
 import java.io.IOException;
 import java.time.Duration;
@@ -75,7 +75,7 @@ final class InitialMembership {
         if (error.isPresent()) {
             throw new StartException(error.get());
         }
-        List<Member> members = FoundingLog.founders("initial", named, token());
+        List<Member> members = Founders.of("initial", named, token());
         Member self = self(members);
         PeerQueries.RemoteCluster running = running(members);
         if (running != null && repairsEmptyDirectory() && hasStartedWithout(running, self)) {
@@ -90,7 +90,27 @@ final class InitialMembership {
         }
         long clusterId =
                 MemberIdentity.clusterId(members.stream().map(Member::id).toList());
+        if (running != null && running.clusterId() != clusterId) {
+            refuseSecondCluster(running, urlsOfOthers(members));
+        }
         return new Membership(new MemberIdentity(clusterId, self.id()), members);
+    }
+
+    /**
+     * Refuses to found a cluster with a member that already serves another one. etcd would found it, and its new members
+     * would serve an empty store as soon as they are a quorum.
+     */
+    private static void refuseSecondCluster(PeerQueries.RemoteCluster running, List<String> listed)
+            throws StartException {
+        for (Member member : running.members()) {
+            if (isPublished(member) && member.hasAnyOf(listed)) {
+                throw new StartException("refusing to found a second cluster: " + member.name() + " ("
+                        + String.join(",", member.peerUrls()) + ") of --initial-cluster is a member of cluster "
+                        + MemberIdentity.hex(running.clusterId()) + ", which runs and was founded with other flags. To"
+                        + " join it, start with --auto-join, or run etcdctl member add and start with"
+                        + " --initial-cluster-state=existing. To replace it, stop its members first");
+            }
+        }
     }
 
     private boolean repairsEmptyDirectory() {
@@ -121,7 +141,7 @@ final class InitialMembership {
         } catch (ConfigException e) {
             throw new DiscoveryException("discovery: invalid peer URL", e);
         }
-        List<Member> members = FoundingLog.founders("discovery", found, token());
+        List<Member> members = Founders.of("discovery", found, token());
         if (members.stream().noneMatch(member -> member.id() == self)) {
             // Founding members with the same name were merged into one.
             throw new StartException("discovery cluster " + InitialCluster.text(found)
@@ -136,7 +156,7 @@ final class InitialMembership {
         if (named.get(config.name()) == null) {
             throw unknownName();
         }
-        List<Member> members = FoundingLog.founders("initial", named, token());
+        List<Member> members = Founders.of("initial", named, token());
         if (discovers()) {
             throw new StartException("discovery URL should not be set when joining existing initial cluster");
         }

@@ -77,7 +77,7 @@ public final class PeerLinks implements AutoCloseable {
                 loops.dials());
         this.client = new PeerClient(network.withBlocking(requestThreads));
         this.queries = new PeerQueries(client);
-        this.repairs = new PeerRepairs(client);
+        this.repairs = new PeerRepairs(client, config.initialRootPasswordFile().orElse(null));
         this.metrics = metrics;
         this.onRemoved = onRemoved;
     }

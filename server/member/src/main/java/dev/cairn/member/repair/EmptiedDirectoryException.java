@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * The member has no data, although its cluster already runs and expects no new member at its URLs. Thrown with
- * {@code --repair-empty-data-dir}.
+ * {@code --repair-empty-data-dir}. With {@code --auto-join}, every start without data throws it, before any peer is
+ * asked.
  */
 public final class EmptiedDirectoryException extends StartException {
     private final transient List<Member> members;

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * The reasons why a repair cannot go on. Each has a sentence for the operator, and members also send each other that
+ * The reasons why a repair or a join cannot go on. Each has a sentence for the operator, and members also send each other that
  * sentence in place of a code. Members of other builds recognize {@link #NO_QUORUM} by its sentence, so that sentence
  * must not change.
  */
@@ -24,7 +24,23 @@ public enum Obstacle {
     DIRECTORY_IS_LINK("%s is a link"),
     DIRECTORY_IS_FIXED("%s cannot be renamed; it may be a mount point: %s"),
 
+    // Obstacles that a member with --auto-join finds.
+    PEER_IS_SILENT("no peer runs a cluster, and %s has not answered that it is empty"),
+    ANSWERED_BY_OTHER("no peer runs a cluster, and in place of %s, the member with the peer URLs %s answers"),
+    PEER_HAS_DATA("no peer runs a cluster, but %s has belonged to one"),
+    PEER_FOUNDS_NO_CLUSTER("no peer runs a cluster, and %s has --initial-cluster-state=existing"),
+    FOUNDS_NO_CLUSTER("no peer runs a cluster, and this member founds none: it has been removed from one, or has"
+            + " --initial-cluster-state=existing"),
+    LISTS_DIFFER("%s is empty too, but has another --initial-cluster or --initial-cluster-token"),
+    SEVERAL_CLUSTERS("the peers run different clusters"),
+    CLUSTER_WITHOUT_LEADER("the peers run cluster %s, which has no leader"),
+    NO_PEER_ADMITS("the peers cannot add a member at its own request; upgrade them, or run etcdutl member add"),
+    RETIRED("this member has been removed from its cluster; if it is restarted, it joins as a new member"),
+
     // Obstacles that the responding peer finds.
+    NOT_ENTITLED("authentication is enabled, so a new member needs a peer certificate, or root's present password in"
+            + " --initial-root-password-file"),
+    OTHER_JOIN("member %s is joining"),
     NO_QUORUM("no quorum without this member: %s"),
     NO_HEALTHY_QUORUM("no healthy quorum without this member: %s of %s voters have been connected for %s, and %s are"
             + " needed"),

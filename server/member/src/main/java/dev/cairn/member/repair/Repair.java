@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of requests in which a member asks its peers to replace it. Touches no file. Confined to one thread.
+ * One round of requests in which a member asks its peers to replace it, or to add it. Touches no file. Confined to one thread.
  *
  * <p>The round has one phase for each {@link Mode}. It sends CHECK to all peers, COMPARE to one of them, and then
  * REPLACE to that one. It goes on to the next phase only if every connected voter would grant the request and has a
@@ -33,7 +33,7 @@ public final class Repair {
     /**
      * Sends requests to peers. No method blocks, and each calls {@code reply} once, within a time limit, on any thread.
      */
-    public interface Transport {
+    public interface Transport extends Survey.Transport {
         /** @param reply receives null if the peer does not respond */
         void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply);
 
@@ -48,6 +48,7 @@ public final class Repair {
     private final RepairRecord record;
     private final String directoryIds;
     private final boolean serving;
+    private final boolean joins;
     private final Transport transport;
     private final List<String> ownUrls;
 
@@ -73,7 +74,24 @@ public final class Repair {
      * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
      * @param serving whether the member still serves, in which case the round ends after the dry runs
      */
-    Repair(ServerConfig config, RepairRecord record, String directoryIds, boolean serving, Transport transport) {
+    static Repair toReplace(
+            ServerConfig config, RepairRecord record, String directoryIds, boolean serving, Transport transport) {
+        return new Repair(config, record, directoryIds, serving, false, transport);
+    }
+
+    /** @param cluster the ID and the members of the cluster that a survey has found; no other peer is asked */
+    static Repair toJoin(ServerConfig config, RepairRecord cluster, Transport transport) {
+        return new Repair(config, cluster, "", false, true, transport);
+    }
+
+    private Repair(
+            ServerConfig config,
+            RepairRecord record,
+            String directoryIds,
+            boolean serving,
+            boolean joins,
+            Transport transport) {
+        this.joins = joins;
         this.config = config;
         this.record = record;
         this.directoryIds = directoryIds;
@@ -85,7 +103,7 @@ public final class Repair {
                 .findFirst()
                 .map(Member::peerUrls)
                 .orElse(EtcdUrl.texts(config.initialAdvertisePeerUrls()));
-        peers = new TreeSet<>(config.initialPeerUrlsOfOthers());
+        peers = new TreeSet<>(joins ? List.of() : config.initialPeerUrlsOfOthers());
         record.members().forEach(member -> peers.addAll(member.peerUrls()));
         ownUrls.forEach(peers::remove);
         unasked.addAll(peers);
@@ -115,7 +133,7 @@ public final class Repair {
         transport.ask(
                 url,
                 new ReplaceRequest(
-                        record.identity(), config.name(), ownUrls, config.replica(), mode, transport.token()),
+                        record.identity(), config.name(), ownUrls, config.replica(), joins, mode, transport.token()),
                 answer -> next = () -> heard(url, answer));
     }
 
@@ -151,7 +169,9 @@ public final class Repair {
                 .orElse(null);
         // A peer of an earlier release does not know dry runs, but may grant the request itself. Only a stopped member
         // whose directory is not outdated goes on without a dry run.
-        if (best == null || (best.kind() == Kind.UNKNOWN && (mode != Mode.CHECK || serving || isOutdated()))) {
+        if (best != null && best.kind() == Kind.UNKNOWN && joins) {
+            postpone(Obstacle.NO_PEER_ADMITS.with());
+        } else if (best == null || (best.kind() == Kind.UNKNOWN && (mode != Mode.CHECK || serving || isOutdated()))) {
             postpone(Obstacle.NO_PEER.with());
         } else if (best.kind() == Kind.UNKNOWN) {
             proceed(Mode.REPLACE, answers.keySet());
@@ -175,7 +195,9 @@ public final class Repair {
                 postpone(Obstacle.VOTER_IS_SILENT.with(RepairRules.label(voter)));
                 return;
             }
-            if (own.kind() != Kind.READY && own.kind() != Kind.UNKNOWN) {
+            // A voter of an earlier release has no objection to a joining member when it finds none at its URLs.
+            boolean isEarlier = own.kind() == Kind.UNKNOWN || (joins && own.kind() == Kind.REMOVED);
+            if (own.kind() != Kind.READY && !isEarlier) {
                 postpone(own.refusal().by(voter));
                 return;
             }

@@ -89,6 +89,11 @@ public class RepairFiles {
         return !WalDirectory.exists(wal) && list(member.resolve("lmdb")).isEmpty();
     }
 
+    /** Whether there is nothing to set aside. */
+    protected boolean isBlank() throws IOException {
+        return isEmpty() && list(member.resolve("snap")).isEmpty();
+    }
+
     /**
      * Why the files could not be set aside; null if they could. A rename cannot cross a mount point, so this tries to
      * rename a probe file out of each directory.

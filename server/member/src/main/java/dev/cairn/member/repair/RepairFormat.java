@@ -18,10 +18,12 @@ import java.util.function.Function;
  * unknown fields are ignored. Stateless.
  *
  * <pre>
- * request  {"clusterID":"..","memberID":"..","name":"..","peerURLs":[".."],"replica":false,"process":".."}
+ * request  {"clusterID":"..","memberID":"..","name":"..","peerURLs":[".."],"replica":false,"joins":false,
+ *           "process":".."}
  * answer   {"clusterID":"..","memberID":"..","kind":"JOIN","directories":"..","removed":false,"reason":"..",
  *           "members":[..]}
  * record   {"clusterID":"..","memberID":"..","step":"ASKING","reason":"..","members":[..]}
+ * presence {"clusterID":"..","kind":"RUNS","peerURLs":[".."],"directories":"..","leader":true,"members":[..]}
  * </pre>
  */
 public final class RepairFormat {
@@ -30,7 +32,30 @@ public final class RepairFormat {
     public static byte[] encode(ReplaceRequest request) {
         JsonWriter json = begin(request.identity()).field("name", request.name());
         json.name("peerURLs").strings(request.peerUrls());
-        return end(json.field("replica", request.replica()).field("process", request.process()));
+        json.field("replica", request.replica()).field("joins", request.joins());
+        return end(json.field("process", request.process()));
+    }
+
+    public static byte[] encode(Presence presence) {
+        JsonWriter json = new JsonWriter()
+                .beginObject()
+                .field("clusterID", MemberIdentity.hex(presence.clusterId()))
+                .field("kind", presence.kind().name());
+        json.name("peerURLs").strings(presence.peerUrls());
+        json.field("directories", presence.directoryIds()).field("leader", presence.hasLeader());
+        return end(json, presence.members());
+    }
+
+    public static Presence presence(byte[] bytes) throws IOException {
+        return read(
+                bytes,
+                json -> new Presence(
+                        Presence.Kind.valueOf(text(json, "kind")),
+                        list(json, "peerURLs", JsonElement::getAsString),
+                        Long.parseUnsignedLong(text(json, "clusterID"), 16),
+                        members(json),
+                        text(json, "directories"),
+                        json.get("leader").getAsBoolean()));
     }
 
     public static byte[] encode(ReplaceResponse answer) {
@@ -53,7 +78,8 @@ public final class RepairFormat {
             List<String> urls = list(json, "peerURLs", JsonElement::getAsString);
             boolean replica = json.get("replica").getAsBoolean();
             String process = json.has("process") ? text(json, "process") : "";
-            return new ReplaceRequest(identity(json), text(json, "name"), urls, replica, mode, process);
+            boolean joins = json.has("joins") && json.get("joins").getAsBoolean();
+            return new ReplaceRequest(identity(json), text(json, "name"), urls, replica, joins, mode, process);
         });
     }
 
@@ -82,7 +108,11 @@ public final class RepairFormat {
     }
 
     private static byte[] end(JsonWriter json, String reason, List<Member> members) {
-        json.field("reason", reason).name("members").beginArray();
+        return end(json.field("reason", reason), members);
+    }
+
+    private static byte[] end(JsonWriter json, List<Member> members) {
+        json.name("members").beginArray();
         members.forEach(member -> json.raw(MemberFormat.encode(member).toStringUtf8()));
         return end(json.endArray());
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the IDs of the members that repairs add. Stateless.
+ * Derives the IDs of the members that repairs add. A voter that joins by itself counts as a repair. Stateless.
  *
  * <p>The n-th repair of a voter in a cluster always gets the same ID, and a peer proposes that ID only after the
  * learner of the previous repair has been promoted or removed. So at most one such learner exists, without any lock.
@@ -35,6 +35,12 @@ public final class RepairIds {
     /** The ID of the next learner that replaces a voter. */
     static long forVoter(long clusterId, Cluster.View view) {
         return id(clusterId, repairs(clusterId, view));
+    }
+
+    /** The ID of a replica that joins. It differs from that of every replica that was removed from these URLs. */
+    static long forReplica(List<String> peerUrls, Cluster.View view) {
+        return MemberIdentity.memberId(
+                peerUrls, "replica after " + view.removed().size() + " removals");
     }
 
     /** The ID of the successor of a member that stays a learner. */

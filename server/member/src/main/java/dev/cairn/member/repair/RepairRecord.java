@@ -18,7 +18,7 @@ public record RepairRecord(Step step, RepairReason reason, MemberIdentity identi
     public static final RepairRecord NONE =
             new RepairRecord(Step.NONE, RepairReason.NONE, new MemberIdentity(0, 0), List.of());
 
-    /** The steps of a repair, in order; after the last comes NONE again. */
+    /** A repair takes the steps from NONE to JOINING in order, and then returns to NONE. */
     public enum Step {
         /** The member starts with the files that it has. */
         NONE,
@@ -30,7 +30,11 @@ public record RepairRecord(Step step, RepairReason reason, MemberIdentity identi
         /** The cluster has a new ID for the member. Some of the old files may still be in place. */
         SETTING_ASIDE,
         /** The old files are set aside. Those in their place belong to the new ID, which has not run yet. */
-        JOINING
+        JOINING,
+        /** With {@code --auto-join}: the member founds the cluster of this record, and may not have a log yet. */
+        FOUNDING,
+        /** With {@code --auto-join}: the files in place are those of a member that its cluster has removed. */
+        REMOVED
     }
 
     public RepairRecord {

@@ -68,7 +68,7 @@ final class RepairRules {
         return refusal != null ? refusal : repeatRefusal(view, old);
     }
 
-    /** Why a successor of this member may not be added now; null if it may. The member may already be removed. */
+    /** Why a successor of this member may not be added now; null if it may. The member may be removed, or new. */
     @Nullable
     Refusal successorRefusal(Cluster.View view, Member old) {
         long sinceNanos = host.clock().nanos() - HEALTHY.toNanos();
@@ -82,7 +82,8 @@ final class RepairRules {
         }
         Member repairing = RepairIds.awaitingPromotion(local.clusterId(), view);
         if (repairing != null && repairing.id() != old.id()) {
-            return Obstacle.OTHER_REPAIR.with(label(repairing));
+            Obstacle obstacle = isSuccessor(view, repairing) ? Obstacle.OTHER_REPAIR : Obstacle.OTHER_JOIN;
+            return obstacle.with(label(repairing));
         }
         long learners = view.members().stream()
                 .filter(member -> member.learner() && member.id() != old.id())
@@ -113,6 +114,11 @@ final class RepairRules {
      */
     private Duration age(Replaced repair) {
         return Duration.ofMillis(host.wallClockMillis() - repair.atMillis()).abs();
+    }
+
+    /** Whether a repair has ever removed a member at the URLs of this one. */
+    static boolean isSuccessor(Cluster.View view, Member member) {
+        return view.replaced().stream().anyMatch(earlier -> earlier.member().hasAnyOf(member.peerUrls()));
     }
 
     static String label(Member member) {

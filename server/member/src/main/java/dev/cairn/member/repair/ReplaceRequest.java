@@ -4,14 +4,15 @@ import dev.cairn.member.membership.MemberIdentity;
 import java.util.List;
 
 /**
- * A member's request for its own replacement. It may be repeated, and sent to any peer. Immutable.
+ * A member's request for its own replacement, or to join. It may be repeated, and sent to any peer. Immutable.
  *
  * @param identity the IDs under which the member has run so far; both are 0 if the member does not know them
  * @param replica whether the successor is to stay a learner in any case
+ * @param joins whether the sender asks to be added if the cluster has no member at its URLs; its member ID is then 0
  * @param process the random token that the sender serves at its peer URLs; empty if its build has no such token
  */
 public record ReplaceRequest(
-        MemberIdentity identity, String name, List<String> peerUrls, boolean replica, Mode mode, String process) {
+        MemberIdentity identity, String name, List<String> peerUrls, boolean replica, boolean joins, Mode mode, String process) {
     /**
      * The modes, in the order in which a member sends them. The first two are dry runs, during which the member may
      * still serve.

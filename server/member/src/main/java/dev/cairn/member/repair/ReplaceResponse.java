@@ -27,7 +27,7 @@ public record ReplaceResponse(
     public enum Kind {
         /** The cluster knows the member by this ID. It must record the ID and ask again with it. */
         IDENTIFIED,
-        /** The old ID is removed. The member is to join under the ID in the response, with an empty data directory. */
+        /** Any old ID is removed. The member is to join under the ID in the response, with an empty data directory. */
         JOIN,
         /** The dry run has passed: the peer would grant the request, and has verified its store. */
         READY,

@@ -3,6 +3,7 @@ package dev.cairn.member.repair;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.membership.Replaced;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
 import dev.cairn.member.repair.ReplaceResponse.Kind;
@@ -47,8 +48,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * the membership has                           request             next state
- * no member or vacancy with the ID or URLs                         Answered: REMOVED
+ * no member or vacancy with the ID or URLs     does not join       Answered: REMOVED
+ *                                              is not entitled     Answered: WAIT
+ *                                              a rule objects      Answered: WAIT
+ *                                              CHECK               Dialling
+ *                                              COMPARE             Answered: READY
+ *                                              REPLACE             Adding
  * one, but its name or certificate is another                      Answered: WAIT
+ * a learner at the URLs that has never started joins               Answered: JOIN
  * the ID and URLs as a member                  a rule objects      Answered: WAIT
  *                                              CHECK               Dialling
  *                                              COMPARE             Answered: READY
@@ -78,7 +85,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A dry run proposes nothing.
  *   <li>Only the ID in the request is removed, and never the peer's own.
- *   <li>Alarms are disarmed, a learner is added and JOIN is sent only after the removal of that ID has been applied.
+ *   <li>Alarms are disarmed, a learner is added and JOIN is sent only after the removal of that ID has been applied,
+ *       unless the sender joins and so has no ID.
  *   <li>No learner is added and no JOIN is sent while the old ID has an alarm.
  * </ol>
  */
@@ -122,7 +130,10 @@ final class ReplacementMachine {
         /** Whether the sender of the request has proved to be this member. */
         boolean isSender(Member member);
 
-        /** Why this member or vacancy may not be replaced now; null if it may. */
+        /** Whether the sender has the authority that adding a member needs. */
+        boolean mayAddMembers();
+
+        /** Why this member or vacancy may not be replaced now, or this new member not be added; null if it may. */
         @Nullable
         Refusal refusal(Cluster.View view, Member old);
 
@@ -140,7 +151,7 @@ final class ReplacementMachine {
     ReplacementMachine(MemberIdentity local, ReplaceRequest request, Checks checks) {
         this.local = local;
         this.request = request;
-        this.oldId = request.identity().memberId();
+        this.oldId = request.joins() ? 0 : request.identity().memberId();
         this.checks = checks;
     }
 
@@ -179,6 +190,9 @@ final class ReplacementMachine {
 
     private State confirmed(Cluster.View view, List<AlarmType> alarms) {
         Member subject = subject(view);
+        if (subject == null && request.joins()) {
+            return forNewcomer(view);
+        }
         if (subject == null) {
             return refuse(Kind.REMOVED, Obstacle.NO_SUCH_MEMBER.with(String.join(",", request.peerUrls())));
         }
@@ -187,6 +201,9 @@ final class ReplacementMachine {
             return new Answered(ReplaceResponse.of(Kind.WAIT, objection), true);
         }
         boolean present = view.member(subject.id()) != null;
+        if (request.joins() && present && subject.learner() && !subject.started()) {
+            return new Answered(response(Kind.JOIN, view, subject), false);
+        }
         if (subject.id() == oldId && subject.peerUrls().equals(request.peerUrls())) {
             Refusal refusal = checks.refusal(view, subject);
             if (refusal != null) {
@@ -210,13 +227,40 @@ final class ReplacementMachine {
         return new Answered(response(Kind.IDENTIFIED, view, subject), false);
     }
 
+    private State forNewcomer(Cluster.View view) {
+        List<String> urls = request.peerUrls();
+        if (!Reconfiguration.isUsable(urls)) {
+            return refuse(Kind.WAIT, Obstacle.CANNOT_BE_DIALLED.with(String.join(",", urls)));
+        }
+        long id = request.replica() ? RepairIds.forReplica(urls, view) : RepairIds.forVoter(local.clusterId(), view);
+        Member learner = new Member(id, urls, true, "", List.of());
+        if (!checks.isSender(learner.withAttributes(request.name(), List.of()))) {
+            Refusal objection = Obstacle.OTHER_CERTIFICATE.with(RepairRules.label(learner));
+            return new Answered(ReplaceResponse.of(Kind.WAIT, objection), true);
+        }
+        if (!checks.mayAddMembers()) {
+            return new Answered(ReplaceResponse.of(Kind.WAIT, Obstacle.NOT_ENTITLED.with()), true);
+        }
+        Refusal refusal = checks.refusal(view, learner);
+        if (refusal != null) {
+            return refuse(Kind.WAIT, refusal);
+        }
+        return isDryRun() ? passDryRun(view, learner) : new Adding(learner);
+    }
+
+    /**
+     * Dials the member, even if it is connected. A member can vote over connections that it opens itself, but a learner
+     * receives the store at the peer URL.
+     */
+    private State passDryRun(Cluster.View view, Member subject) {
+        ReplaceResponse ready = response(Kind.READY, view, subject);
+        boolean dials = request.mode() == Mode.CHECK && !request.process().isEmpty();
+        return dials ? new Dialling(subject.peerUrls(), ready) : new Answered(ready, false);
+    }
+
     private State forMember(Cluster.View view, Member old) {
         if (isDryRun()) {
-            ReplaceResponse ready = response(Kind.READY, view, old);
-            // Dial the member, even if it is connected. A member can vote over connections that it opens itself, but
-            // its successor receives the store at the peer URL.
-            boolean dials = request.mode() == Mode.CHECK && !request.process().isEmpty();
-            return dials ? new Dialling(old.peerUrls(), ready) : new Answered(ready, false);
+            return passDryRun(view, old);
         }
         boolean staysLearner = old.learner() && !old.equals(RepairIds.awaitingPromotion(local.clusterId(), view));
         return new Removing(new Member(old.id(), old.peerUrls(), staysLearner, old.name(), List.of()));
@@ -302,7 +346,7 @@ final class ReplacementMachine {
         }
         boolean succeeds = next instanceof Adding
                 || (next instanceof Answered answered && answered.response().kind() == Kind.JOIN);
-        if (succeeds || next instanceof Disarming) {
+        if (!request.joins() && (succeeds || next instanceof Disarming)) {
             Confirmed confirmed = (Confirmed) event;
             check(confirmed.view().removed().contains(oldId), "the old ID is still a member");
             check(!succeeds || confirmed.alarms().isEmpty(), "an alarm of the old ID is left behind");

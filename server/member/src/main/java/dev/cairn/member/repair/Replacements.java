@@ -1,6 +1,7 @@
 package dev.cairn.member.repair;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.api.Completion;
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The side of a repair that a healthy peer runs: it removes the requesting member, disarms its alarms, and adds a
- * learner in its place. This class refuses the requests that it can judge without a quorum, and runs a
+ * learner in its place. For a member that joins, it only adds the learner. This class refuses the requests that it can judge without a quorum, and runs a
  * {@link ReplacementMachine} for each of the others.
  *
  * <p>Thread-safe; never blocks. It serves one REPLACE request at a time, and tells other senders to wait. Dry runs are
@@ -112,10 +113,12 @@ public final class Replacements {
 
     /**
      * @param mayAsk whether the sender of the request has proved to be a given member
+     * @param mayAdd whether the sender has the authority that adding a member needs
      * @param reply called once, on any thread; each step ends within the timeout of a request
      */
-    public void serve(ReplaceRequest request, Predicate<Member> mayAsk, Consumer<ReplaceResponse> reply) {
-        Serving serving = new Serving(request, mayAsk, reply);
+    public void serve(
+            ReplaceRequest request, Predicate<Member> mayAsk, boolean mayAdd, Consumer<ReplaceResponse> reply) {
+        Serving serving = new Serving(request, mayAsk, mayAdd, reply);
         long clusterId = request.identity().clusterId();
         Cluster.View view = parts.cluster().view();
         int connected = rules.sources(view, 0).size();
@@ -140,13 +143,24 @@ public final class Replacements {
         }
     }
 
+    /** This member's answer to a {@link Survey}. */
+    public Presence presence() {
+        List<String> advertised = EtcdUrl.texts(parts.config().initialAdvertisePeerUrls());
+        return Presence.running(
+                parts.cluster(), advertised, host.directoryIds(), parts.status().hasLeader());
+    }
+
     private void logObjection(ReplaceRequest request, Refusal refusal) {
         metrics.refused.increment();
         LOG.atWarn()
-                .setMessage("repair: refused a request")
+                .setMessage(activity(request) + ": refused a request")
                 .addKeyValue("name", request.name())
                 .addKeyValue("reason", refusal.text())
                 .log();
+    }
+
+    private static String activity(ReplaceRequest request) {
+        return request.joins() ? "join" : "repair";
     }
 
     /** One request. Its steps run one after the other, on the threads that complete them. */
@@ -154,12 +168,14 @@ public final class Replacements {
         private final ReplaceRequest request;
         private final long oldId;
         private final Predicate<Member> mayAsk;
+        private final boolean mayAdd;
         private final Consumer<ReplaceResponse> reply;
 
-        Serving(ReplaceRequest request, Predicate<Member> mayAsk, Consumer<ReplaceResponse> reply) {
+        Serving(ReplaceRequest request, Predicate<Member> mayAsk, boolean mayAdd, Consumer<ReplaceResponse> reply) {
             this.request = request;
             this.oldId = request.identity().memberId();
             this.mayAsk = mayAsk;
+            this.mayAdd = mayAdd;
             this.reply = reply;
         }
 
@@ -228,12 +244,12 @@ public final class Replacements {
 
         /** Audits and logs the outcome of a proposal, and passes it to the machine. */
         private <T> Completion<T> then(State state, String call, String done, long memberId, Runnable after) {
-            String subject = MemberIdentity.hex(memberId) + " repair of " + request.name();
+            String subject = MemberIdentity.hex(memberId) + " " + activity(request) + " of " + request.name();
             return Completion.of(
                     result -> {
                         host.audit(call, subject, "OK");
                         LOG.atInfo()
-                                .setMessage("repair: " + done)
+                                .setMessage(activity(request) + ": " + done)
                                 .addKeyValue("name", request.name())
                                 .addKeyValue("member-id", MemberIdentity.hex(memberId))
                                 .log();
@@ -273,6 +289,11 @@ public final class Replacements {
         @Override
         public boolean isSender(Member member) {
             return mayAsk.test(member);
+        }
+
+        @Override
+        public boolean mayAddMembers() {
+            return mayAdd;
         }
 
         @Override

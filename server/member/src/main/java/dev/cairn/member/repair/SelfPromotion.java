@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last step of a repair: the learner that has replaced a voter proposes its own promotion. That needs no user's
+ * The last step of a repair or a join: the learner that is to vote proposes its own promotion. That needs no user's
  * token, and works with any leader. Other learners are not promoted. Thread-safe; never blocks.
  *
  * <p>The learner has caught up when a linearizable read takes no longer than an election timeout, because such a read
@@ -68,10 +68,13 @@ public final class SelfPromotion {
     }
 
     private void promoted() {
-        parts.host().audit("MemberPromote", MemberIdentity.hex(self) + " repair", "OK");
+        Cluster.View view = parts.cluster().view();
+        Member member = view.member(self);
+        boolean repaired = member == null || RepairRules.isSuccessor(view, member);
+        parts.host().audit("MemberPromote", MemberIdentity.hex(self) + (repaired ? " repair" : " join"), "OK");
         parts.metrics().promoted.increment();
         LOG.atInfo()
-                .setMessage("repair: finished; this member votes again")
+                .setMessage(repaired ? "repair: finished; this member votes again" : "join: finished; this member votes")
                 .addKeyValue("local-member-id", MemberIdentity.hex(self))
                 .log();
         busy.set(false);

@@ -1,5 +1,6 @@
 package dev.cairn.member.repair;
 
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.gotext.GoErrors;
@@ -11,6 +12,7 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairRecord.Step;
+import dev.cairn.member.repair.SupervisorAction.AskToJoin;
 import dev.cairn.member.repair.SupervisorAction.Do;
 import dev.cairn.member.repair.SupervisorAction.GiveUp;
 import dev.cairn.member.repair.SupervisorAction.MoveFiles;
@@ -18,6 +20,7 @@ import dev.cairn.member.repair.SupervisorAction.RecordIdentity;
 import dev.cairn.member.repair.SupervisorAction.RecordMembers;
 import dev.cairn.member.repair.SupervisorAction.RecordRequest;
 import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
+import dev.cairn.member.repair.SupervisorAction.RefuseStart;
 import dev.cairn.member.repair.SupervisorAction.Wait;
 import dev.cairn.member.repair.SupervisorEvent.Approved;
 import dev.cairn.member.repair.SupervisorEvent.Directory;
@@ -31,12 +34,15 @@ import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
 import dev.cairn.member.repair.SupervisorEvent.Replaced;
 import dev.cairn.member.repair.SupervisorEvent.Started;
+import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorState.Closed;
 import dev.cairn.member.repair.SupervisorState.Damaged;
 import dev.cairn.member.repair.SupervisorState.Ended;
+import dev.cairn.member.repair.SupervisorState.Retired;
 import dev.cairn.member.repair.SupervisorState.Running;
+import dev.cairn.member.repair.SupervisorState.Seeking;
 import dev.cairn.member.repair.SupervisorState.Serving;
 import dev.cairn.member.repair.SupervisorState.Stopped;
 import dev.cairn.member.repair.SupervisorState.Unpublished;
@@ -59,13 +65,16 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a {@link SupervisorMachine}. It observes the member, its files and its peers, passes the observations to the
  * machine as events, and performs the resulting actions. All decisions are the machine's. Confined to one thread,
- * except for {@link #waitingFor}.
+ * except for {@link #waitingFor}, {@link #activity} and {@link #presence}.
  */
 public final class Supervisor implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final long TICK_NANOS = 3 * SECOND;
     private static final long ROUND_POLL_NANOS = SECOND / 50;
+
+    /** A removed member keeps running for this long, to respond to the client that removed it and to tell its peers. */
+    private static final long REMOVAL_GRACE_NANOS = SECOND;
 
     /** The term of the entries that the initial members write before there is a leader. */
     private static final long FOUNDING_TERM = 1;
@@ -112,7 +121,10 @@ public final class Supervisor implements Duty {
     private final Host host;
     private final SupervisorMachine machine;
     private final RefusalLog refusals = new RefusalLog();
-    private SupervisorState state = new Closed(null);
+    private volatile SupervisorState state = new Closed(null);
+
+    /** What the stopped member tells the peers that look for their cluster. */
+    private volatile Presence presence;
 
     /** The current content of {@code repair.json}. */
     private RepairRecord record = RepairRecord.NONE;
@@ -121,9 +133,13 @@ public final class Supervisor implements Duty {
     private @Nullable Run run;
     private @Nullable Pause pause;
     private @Nullable Repair round;
+    private @Nullable Survey survey;
 
     /** When the next round begins; null if none is to begin. */
     private @Nullable Long roundNanos;
+
+    /** When the running member was first seen to be removed; null if it was not. */
+    private @Nullable Long removalNanos;
 
     private long tickNanos;
     private long deadlineNanos;
@@ -133,6 +149,7 @@ public final class Supervisor implements Duty {
         this.files = files;
         this.host = host;
         machine = new SupervisorMachine(SupervisorMachine.Settings.of(config));
+        presence = stoppedPresence();
         if (config.repairEmptyDataDir() && !config.autoRepair()) {
             LOG.warn("--repair-empty-data-dir has no effect without --auto-repair");
         }
@@ -178,6 +195,25 @@ public final class Supervisor implements Duty {
         return refusals.latest();
     }
 
+    /** What the stopped member waits for: {@code join} or {@code repair}. */
+    public String activity() {
+        return isUnattached() ? "join" : "repair";
+    }
+
+    private boolean isUnattached() {
+        SupervisorState now = state;
+        return now instanceof Seeking || now instanceof Retired;
+    }
+
+    /** The answer to a {@link Survey} during a pause. */
+    public Presence presence() {
+        return presence;
+    }
+
+    private Presence stoppedPresence() {
+        return Presence.stopped(EtcdUrl.texts(config.initialAdvertisePeerUrls()));
+    }
+
     /**
      * Handles at most one event. Call it also whenever a future of the {@link Run} completes. If a start fails and no
      * repair follows, this method throws that failure.
@@ -188,11 +224,11 @@ public final class Supervisor implements Duty {
         if (event != null) {
             handle(event, nowNanos);
         }
-        long waitNanos = state instanceof Closed ? 0 : round != null ? ROUND_POLL_NANOS : SECOND;
+        long waitNanos = state instanceof Closed ? 0 : round != null || survey != null ? ROUND_POLL_NANOS : SECOND;
         if (roundNanos != null) {
             waitNanos = Math.min(waitNanos, roundNanos - nowNanos);
         }
-        deadlineNanos = state instanceof Serving ? tickNanos : nowNanos + waitNanos;
+        deadlineNanos = state instanceof Serving && removalNanos == null ? tickNanos : nowNanos + waitNanos;
         return 0;
     }
 
@@ -211,7 +247,7 @@ public final class Supervisor implements Duty {
         }
     }
 
-    private @Nullable SupervisorEvent observe(long nowNanos) throws IOException {
+    private @Nullable SupervisorEvent observe(long nowNanos) throws IOException, StartException {
         if (state instanceof Closed) {
             record = files.load();
             return new Loaded(record.step());
@@ -220,11 +256,22 @@ public final class Supervisor implements Duty {
             boolean sameVolume = files.servedIds().equals(stopped.request().directoryIds());
             return sameVolume ? advanceRound(Objects.requireNonNull(pause).transport(), nowNanos) : new VolumeChanged();
         }
+        if (state instanceof Seeking seeking) {
+            boolean sameVolume = files.isBlank() == seeking.isBlank()
+                    && files.servedIds().equals(seeking.directoryIds());
+            return sameVolume ? seek(seeking, Objects.requireNonNull(pause).transport(), nowNanos) : new VolumeChanged();
+        }
         return state instanceof Running ? observe(Objects.requireNonNull(run), nowNanos) : null;
     }
 
     private @Nullable SupervisorEvent observe(Run member, long nowNanos) throws IOException {
         Throwable failure = member.failure().getNow(null);
+        if (failure == null && member.removed().isDone() && config.autoJoin()) {
+            removalNanos = Objects.requireNonNullElse(removalNanos, nowNanos);
+            if (nowNanos - removalNanos < REMOVAL_GRACE_NANOS) {
+                return null;
+            }
+        }
         if (failure != null || member.removed().isDone()) {
             Fault fault = failure == null ? Fault.REMOVED : faultOf(failure);
             return failed(fault, failure, member.used(), member.cluster().view().members());
@@ -244,15 +291,35 @@ public final class Supervisor implements Duty {
         // Examine the files only if a repair is possible. After any other fault, the disk is not touched again.
         boolean examines = config.autoRepair() && fault != Fault.OTHER;
         String ids = examines ? files.servedIds() : "";
+        boolean blank = examines && files.isBlank();
         return new Failed(
-                fault, failure, new Directory(record, ids, used, members, examines ? files.moveRefusal() : null));
+                fault, failure, new Directory(record, ids, blank, used, members, examines ? files.moveRefusal() : null));
+    }
+
+    /** Begins a survey when one is due, and returns its outcome, or that of the round that follows it. */
+    private @Nullable SupervisorEvent seek(Seeking seeking, Repair.Transport transport, long nowNanos)
+            throws IOException, StartException {
+        if (roundNanos != null && nowNanos - roundNanos >= 0) {
+            roundNanos = null;
+            FoundingPlan plan = FoundingPlan.of(config);
+            survey = new Survey(seeking.wasRemoved() ? plan.forbidden() : plan, transport);
+        }
+        if (survey == null) {
+            return advanceRound(transport, nowNanos);
+        }
+        Survey.Outcome outcome = survey.advance();
+        if (outcome == null) {
+            return null;
+        }
+        survey = null;
+        return new Surveyed(outcome);
     }
 
     /** Begins a round when one is due, and returns its outcome when it has one. */
     private @Nullable SupervisorEvent advanceRound(Repair.Transport transport, long nowNanos) throws IOException {
         if (roundNanos != null && nowNanos - roundNanos >= 0) {
             roundNanos = null;
-            round = new Repair(config, record, files.servedIds(), run != null, transport);
+            round = Repair.toReplace(config, record, files.servedIds(), run != null, transport);
         }
         ReplaceResponse response = round == null ? null : round.advance();
         if (response == null) {
@@ -271,12 +338,15 @@ public final class Supervisor implements Duty {
     private Approved approved(Run member) throws IOException {
         Refusal unfit = files.stopRefusal(member.snapshotBytes().getAsLong());
         List<Member> members = member.cluster().view().members();
-        return new Approved(new Directory(record, files.servedIds(), member.used(), members, unfit));
+        return new Approved(new Directory(record, files.servedIds(), false, member.used(), members, unfit));
     }
 
     private void handle(SupervisorEvent event, long nowNanos) throws IOException, StartException, InterruptedException {
         SupervisorMachine.Transition transition = machine.step(state, event, nowNanos);
         state = transition.next();
+        // Before the actions, so that a member that has decided to found never reports that it is empty.
+        boolean isEmpty = state instanceof Seeking seeking && !seeking.wasRemoved();
+        presence = isEmpty ? Presence.empty(FoundingPlan.of(config)) : stoppedPresence();
         for (SupervisorAction action : transition.actions()) {
             perform(action, nowNanos);
         }
@@ -297,6 +367,14 @@ public final class Supervisor implements Duty {
         } else if (action instanceof MoveFiles move) {
             moveFiles(move.deletable());
             handle(new FilesMoved(), nowNanos);
+        } else if (action instanceof AskToJoin ask) {
+            round = Repair.toJoin(
+                    config, ask.cluster(), Objects.requireNonNull(pause).transport());
+        } else if (action instanceof RefuseStart refused) {
+            throw new StartException(refused.refusal().text());
+        } else if (action instanceof Wait wait && isUnattached()) {
+            refusals.reportJoin(wait.refusal(), nowNanos);
+            roundNanos = state instanceof Seeking ? Long.valueOf(nowNanos + SECOND) : null;
         } else if (action instanceof Wait wait) {
             host.metrics().postponed.increment();
             String damage = state instanceof Damaged damaged
@@ -320,6 +398,7 @@ public final class Supervisor implements Duty {
                 Run member = run;
                 run = null;
                 round = null;
+                removalNanos = null;
                 if (member != null) {
                     member.close().run();
                 }
@@ -332,11 +411,13 @@ public final class Supervisor implements Duty {
             }
             case UNLOCK -> {
                 round = null;
+                survey = null;
                 roundNanos = null;
-                LOG.info("repair: opening the files");
+                LOG.info(config.autoJoin() ? "join: opening the files" : "repair: opening the files");
                 onStop();
             }
-            case ASK -> roundNanos = nowNanos;
+            case ASK, SURVEY -> roundNanos = nowNanos;
+            case RECORD_REMOVAL -> save(record.at(Step.REMOVED));
             case REFUSE_FORCED_START ->
                 throw new StartException("--force-new-cluster is refused: a repair has replaced this member, and its"
                         + " files may be in member/set-aside; see docs/operate/lost-quorum.md#a-member-under-repair");
@@ -344,6 +425,16 @@ public final class Supervisor implements Duty {
     }
 
     private void start(long nowNanos) throws IOException, StartException, InterruptedException {
+        if (config.autoJoin() && record.step() == Step.REMOVED) {
+            // The files are not opened again. If the operator has deleted them, the member is an empty one.
+            boolean blank = files.isBlank();
+            StartException removed = new RemovedMemberException("the member has been removed from its cluster");
+            handle(failed(blank ? Fault.NO_DATA : Fault.REMOVED, removed, true, List.of()), nowNanos);
+            if (isOver()) {
+                throw removed;
+            }
+            return;
+        }
         try {
             run = host.start();
         } catch (IOException | StartException | RuntimeException e) {
@@ -355,8 +446,10 @@ public final class Supervisor implements Duty {
             return;
         }
         if (record.step() == Step.JOINING) {
-            // The start has already reset the step in repair.json.
             host.metrics().joined.increment();
+        }
+        if (record.step() == Step.JOINING || record.step() == Step.FOUNDING) {
+            // The start has already reset the step in repair.json.
             record = record.at(Step.NONE);
         }
         handle(new Started(), nowNanos);
@@ -385,7 +478,7 @@ public final class Supervisor implements Duty {
                 cluster.identity(),
                 cluster.view().members());
         try {
-            if (!current.equals(record) && (config.autoRepair() || record.step() == Step.ASKING)) {
+            if (!current.equals(record) && (config.autoRepair() || record.step() != Step.NONE)) {
                 save(current);
             }
             if (config.autoRepair()) {

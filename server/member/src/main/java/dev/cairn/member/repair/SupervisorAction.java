@@ -19,6 +19,10 @@ sealed interface SupervisorAction {
         UNLOCK,
         /** Begins a round of requests ({@link Repair}) at once. */
         ASK,
+        /** Begins a {@link Survey} at once. Fails the start if the flags do not list this member. */
+        SURVEY,
+        /** Records durably that the member ID is removed. */
+        RECORD_REMOVAL,
         /** Fails the start, because {@code --force-new-cluster} would use files that a repair has given up. */
         REFUSE_FORCED_START
     }
@@ -37,7 +41,13 @@ sealed interface SupervisorAction {
      */
     record RecordRequest(RepairRecord record) implements SupervisorAction {}
 
-    /** Records the ID and the members that a peer has reported. */
+    /** Begins a round of requests that the cluster of this record add the member. */
+    record AskToJoin(RepairRecord cluster) implements SupervisorAction {}
+
+    /** Fails the start. */
+    record RefuseStart(Refusal refusal) implements SupervisorAction {}
+
+    /** Records the ID and the members that a peer has reported, or those of the cluster that the member founds. */
     record RecordIdentity(RepairRecord record) implements SupervisorAction {}
 
     /** Clears {@code set-aside}, and records the new ID. From here on, the old files are never opened again. */

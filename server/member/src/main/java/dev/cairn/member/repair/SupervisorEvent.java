@@ -10,6 +10,9 @@ sealed interface SupervisorEvent {
     /** The record has been read. */
     record Loaded(RepairRecord.Step step) implements SupervisorEvent {}
 
+    /** A {@link Survey} has ended. */
+    record Surveyed(Survey.Outcome outcome) implements SupervisorEvent {}
+
     /** The log and the store are open. */
     record Started() implements SupervisorEvent {}
 
@@ -44,7 +47,7 @@ sealed interface SupervisorEvent {
     record Identified(MemberIdentity identity, List<Member> members) implements SupervisorEvent {}
 
     /**
-     * The old ID is removed, and the cluster has added a successor with this ID.
+     * The cluster has added a member with this ID in place of the old ID, which is removed, or for a member that joins.
      *
      * @param peerDirectoryIds the directory IDs that the peer knows
      */
@@ -54,7 +57,7 @@ sealed interface SupervisorEvent {
     /** The peers know no such member, and no repair has removed it. So an operator has, and there is no successor. */
     record Rejected(Refusal refusal) implements SupervisorEvent {}
 
-    /** The directory IDs on disk have changed since the member stopped, so a volume was mounted meanwhile. */
+    /** The files on disk have changed since the member stopped, so a volume was mounted meanwhile. */
     record VolumeChanged() implements SupervisorEvent {}
 
     /** The old files are in {@code set-aside}, and the record has the step JOINING. */
@@ -64,7 +67,7 @@ sealed interface SupervisorEvent {
     enum Fault {
         /** The log or the store fails its own checksums. */
         CHECKSUM,
-        /** The directory has no data, and the cluster has run with this member. */
+        /** The directory has no data, and the cluster has run with this member or it has {@code --auto-join}. */
         NO_DATA,
         /** The directory has never served, and a peer knows the member by another one. */
         REFUSED_AS_NEW,
@@ -84,6 +87,7 @@ sealed interface SupervisorEvent {
      *
      * @param record the content of {@code repair.json}
      * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
+     * @param blank whether the directory has no files at all
      * @param used whether the store had data when the member started
      * @param members the members that the failed start or run knew
      * @param unfit why the files cannot be set aside or replaced here; null if they can
@@ -91,6 +95,7 @@ sealed interface SupervisorEvent {
     record Directory(
             RepairRecord record,
             String directoryIds,
+            boolean blank,
             boolean used,
             List<Member> members,
             @Nullable Refusal unfit) {}

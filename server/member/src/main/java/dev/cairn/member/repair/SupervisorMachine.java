@@ -26,6 +26,7 @@ import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
 import dev.cairn.member.repair.SupervisorEvent.Replaced;
 import dev.cairn.member.repair.SupervisorEvent.Started;
+import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorState.Asking;
@@ -34,7 +35,9 @@ import dev.cairn.member.repair.SupervisorState.Damaged;
 import dev.cairn.member.repair.SupervisorState.Ended;
 import dev.cairn.member.repair.SupervisorState.Removed;
 import dev.cairn.member.repair.SupervisorState.Request;
+import dev.cairn.member.repair.SupervisorState.Retired;
 import dev.cairn.member.repair.SupervisorState.Running;
+import dev.cairn.member.repair.SupervisorState.Seeking;
 import dev.cairn.member.repair.SupervisorState.Serving;
 import dev.cairn.member.repair.SupervisorState.SettingAside;
 import dev.cairn.member.repair.SupervisorState.Starting;
@@ -80,6 +83,16 @@ import org.jspecify.annotations.Nullable;
  *               Rejected                                                       Ended; the files stay in place
  *               VolumeChanged                                                  Closed
  * SettingAside  FilesMoved                                                     Closed; it then joins as a learner
+ * </pre>
+ *
+ * With {@code --auto-join}, these rows come first. {@link JoinMachine} has the transitions from Seeking.
+ *
+ * <pre>
+ * Starting      Failed         NO_DATA, or REMOVED without having asked        Seeking
+ * Serving, Damaged
+ *               Failed         REMOVED without having asked                    Retired, for as long as the process runs
+ * Asking, Removed
+ *               Rejected                                                       Closed, and then Seeking
  * </pre>
  *
  * Rounds are a second apart. <em>Patience</em> is how long a member keeps asking before it tries its files again: 30 s
@@ -129,7 +142,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Without {@code --auto-repair}, a member never asks.
  *   <li>A stopped member's request is on record before it is sent.
- *   <li>Files move only after a peer has reported a successor, or the record says that one has.
+ *   <li>Files move only after a peer has reported a new ID for the member, or the record says that one has.
  *   <li>Moved files may be deleted later only if they were damaged, and the peer knew their directory ID. A crash while
  *       they move loses that proof, and they are kept.
  *   <li>Once a peer has reported the removal of the member ID, this process does not open the old files again.
@@ -141,7 +154,7 @@ final class SupervisorMachine {
     /** A peer may still grant a request for this long after the member has started again. */
     private static final long REQUEST_LIFE_NANOS = 60 * SECOND;
 
-    private static final long PATIENCE_AFTER_START_NANOS = 30 * SECOND;
+    static final long PATIENCE_AFTER_START_NANOS = 30 * SECOND;
     private static final long PATIENCE_AFTER_READ_NANOS = 5 * SECOND;
 
     /**
@@ -156,14 +169,16 @@ final class SupervisorMachine {
      * @param repairs whether {@code --auto-repair} is set and {@code --force-new-cluster} is not. With the latter, the
      *     operator has chosen these files as the only copy.
      * @param namesPeers whether {@code --initial-cluster} names other members
+     * @param joins whether {@code --auto-join} is in effect, which implies the first two
      */
-    record Settings(boolean repairs, boolean repairsEmpty, boolean forced, boolean namesPeers) {
+    record Settings(boolean repairs, boolean repairsEmpty, boolean forced, boolean namesPeers, boolean joins) {
         static Settings of(ServerConfig config) {
             return new Settings(
                     config.autoRepair() && !config.forceNewCluster(),
                     config.repairEmptyDataDir(),
                     config.forceNewCluster(),
-                    !config.initialPeerUrlsOfOthers().isEmpty());
+                    !config.initialPeerUrlsOfOthers().isEmpty(),
+                    config.autoJoin());
         }
     }
 
@@ -211,6 +226,9 @@ final class SupervisorMachine {
         if (state instanceof Stopped stopped) {
             return whileStopped(stopped, event, nowNanos);
         }
+        if (state instanceof Seeking seeking) {
+            return JoinMachine.transition(seeking, event, nowNanos);
+        }
         if (state instanceof SettingAside && event instanceof FilesMoved) {
             return to(new Closed(null), Do.UNLOCK);
         }
@@ -232,6 +250,10 @@ final class SupervisorMachine {
     }
 
     private Transition failed(SupervisorState state, Failed failed, long nowNanos) {
+        Transition unattached = settings.joins() ? withoutCluster(state, failed) : null;
+        if (unattached != null) {
+            return unattached;
+        }
         RepairReason reason = settings.repairs() ? reason(state, failed) : null;
         if (reason == null) {
             return to(new Ended(failed.failure()));
@@ -249,6 +271,22 @@ final class SupervisorMachine {
         long reopenNanos = nowNanos + (hasReadDamage ? PATIENCE_AFTER_READ_NANOS : 0);
         String damage = hasReadDamage ? reason.text() : null;
         return stop(new Asking(request, damage, reopenNanos, ((Running) state).startedNanos(), false));
+    }
+
+    /** Implements the rows of {@code --auto-join}. Returns null if the member may still belong to a cluster. */
+    private static @Nullable Transition withoutCluster(SupervisorState state, Failed failed) {
+        Directory directory = failed.directory();
+        boolean isRemoved = failed.fault() == Fault.REMOVED && !hasAsked(directory);
+        if (isRemoved && (state instanceof Serving || state instanceof Damaged)) {
+            return to(new Retired(), Do.STOP, Do.RECORD_REMOVAL, new Wait(Obstacle.RETIRED.with()));
+        }
+        if (!(state instanceof Starting) || !(isRemoved || failed.fault() == Fault.NO_DATA)) {
+            return null;
+        }
+        if (!directory.blank() && directory.unfit() != null) {
+            return to(new Ended(failed.failure()), new GiveUp(directory.unfit()));
+        }
+        return to(new Seeking(isRemoved, directory.blank(), directory.directoryIds(), null), Do.STOP, Do.SURVEY);
     }
 
     /** Implements the table "Causes" in the class comment. Returns null if there is no cause for a repair. */
@@ -333,7 +371,7 @@ final class SupervisorMachine {
         return isNews ? to(run, new Wait(Obstacle.PEERS_DISAGREE.with())) : null;
     }
 
-    private static @Nullable Transition whileStopped(Stopped stopped, SupervisorEvent event, long nowNanos) {
+    private @Nullable Transition whileStopped(Stopped stopped, SupervisorEvent event, long nowNanos) {
         Request request = stopped.request();
         if (event instanceof Refused refused) {
             return refused(stopped, refused, nowNanos);
@@ -348,7 +386,9 @@ final class SupervisorMachine {
                     new SettingAside(), new RecordSuccessor(successor), new MoveFiles(isDeletable(request, replaced)));
         }
         if (event instanceof Rejected rejected) {
-            return to(new Ended(null), new GiveUp(rejected.refusal()));
+            return settings.joins()
+                    ? to(new Closed(null), Do.RECORD_REMOVAL, Do.UNLOCK)
+                    : to(new Ended(null), new GiveUp(rejected.refusal()));
         }
         return event instanceof VolumeChanged ? to(new Closed(null), Do.UNLOCK) : null;
     }
@@ -394,7 +434,7 @@ final class SupervisorMachine {
                 && DirectoryIds.confirm(replaced.peerDirectoryIds(), request.directoryIds());
     }
 
-    private static Transition to(SupervisorState next, SupervisorAction... actions) {
+    static Transition to(SupervisorState next, SupervisorAction... actions) {
         return new Transition(next, List.of(actions));
     }
 
@@ -408,7 +448,10 @@ final class SupervisorMachine {
         }
         if (actions.stream().anyMatch(MoveFiles.class::isInstance)) {
             check(
-                    event instanceof Replaced || event.equals(new Loaded(Step.SETTING_ASIDE)),
+                    event instanceof Replaced
+                            || event.equals(new Loaded(Step.SETTING_ASIDE))
+                            || (event instanceof Surveyed survey
+                                    && survey.outcome().verdict() == Survey.Verdict.ENTER),
                     "files move without a successor");
         }
         if (actions.contains(new MoveFiles(true))) {
@@ -419,7 +462,9 @@ final class SupervisorMachine {
                     "files that may be the only copy become deletable");
         }
         check(
-                !(state instanceof Removed && next instanceof Closed) || event instanceof VolumeChanged,
+                !(state instanceof Removed && next instanceof Closed)
+                        || event instanceof VolumeChanged
+                        || actions.contains(Do.RECORD_REMOVAL),
                 "the files of a removed member are opened");
     }
 

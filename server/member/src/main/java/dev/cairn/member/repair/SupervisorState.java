@@ -63,6 +63,30 @@ sealed interface SupervisorState {
      */
     record Removed(Request request) implements Stopped {}
 
+    /**
+     * The member has {@code --auto-join}, belongs to no cluster, and looks for one. Its directory is locked.
+     *
+     * @param wasRemoved whether the files in place are those of a removed member, which never founds a cluster
+     * @param isBlank whether the directory has no files at all
+     * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
+     * @param disagreementNanos since when every survey has found a peer with another list; null if the last has not
+     */
+    record Seeking(
+            boolean wasRemoved,
+            boolean isBlank,
+            String directoryIds,
+            @Nullable Long disagreementNanos) implements SupervisorState {
+        Seeking disagreeingSince(@Nullable Long nanos) {
+            return new Seeking(wasRemoved, isBlank, directoryIds, nanos);
+        }
+    }
+
+    /**
+     * The member has {@code --auto-join}, and an operator has removed it while it served. The process stays, because a
+     * service manager would restart it, and it would join again.
+     */
+    record Retired() implements SupervisorState {}
+
     /** The cluster has a new ID for the member, and the old files are being moved. */
     record SettingAside() implements SupervisorState {}
 

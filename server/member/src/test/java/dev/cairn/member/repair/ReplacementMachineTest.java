@@ -59,7 +59,7 @@ class ReplacementMachineTest implements ReplacementMachine.Checks {
     @CsvSource({"CHECK, Answered Dialling", "COMPARE, Answered", "REPLACE, Adding Answered Disarming Removing"})
     void shouldFollowItsTable(Mode mode, String afterConfirmed) {
         ReplaceRequest request =
-                new ReplaceRequest(new MemberIdentity(FakeCluster.ID, 3), "m3", OLD.peerUrls(), false, mode, "token");
+                new ReplaceRequest(new MemberIdentity(FakeCluster.ID, 3), "m3", OLD.peerUrls(), false, false, mode, "token");
         ReplacementMachine machine = new ReplacementMachine(new MemberIdentity(FakeCluster.ID, 1), request, this);
         List<State> states = List.of(
                 new Confirming(),
@@ -80,6 +80,11 @@ class ReplacementMachineTest implements ReplacementMachine.Checks {
                         Adding Applied: Confirming
                         Adding Failed: Answered
                         """);
+    }
+
+    @Override
+    public boolean mayAddMembers() {
+        return true;
     }
 
     @Override

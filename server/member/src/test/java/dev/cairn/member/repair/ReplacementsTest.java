@@ -27,12 +27,12 @@ class ReplacementsTest {
 
     private static ReplaceRequest request(long member, long id, Mode mode) {
         return new ReplaceRequest(
-                new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false, mode, "token");
+                new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false, false, mode, "token");
     }
 
     private ReplaceResponse ask(ReplaceRequest request, Predicate<Member> mayAsk) {
         List<ReplaceResponse> answers = new ArrayList<>();
-        fake.newPeer().serve(request, mayAsk, answers::add);
+        fake.newPeer().serve(request, mayAsk, false, answers::add);
         fake.applyAll();
         assertThat(answers).hasSize(1);
         return answers.get(0);
@@ -63,7 +63,7 @@ class ReplacementsTest {
     /** Lets a peer remove member 3 and crash. */
     private void removeOnly() {
         fake.connected.remove(3L);
-        fake.newPeer().serve(request(3, 3), any -> true, answer -> {});
+        fake.newPeer().serve(request(3, 3), any -> true, false, answer -> {});
         fake.proposed.remove().run();
         fake.proposed.clear();
         assertThat(fake.cluster.view().members()).hasSize(2);
@@ -186,7 +186,7 @@ class ReplacementsTest {
         assertWaits(ask(2, 3), "has the name m3", 3);
         assertWaits(ask(1, 1), "the peer that was asked", 1);
         assertWaits(
-                ask(new ReplaceRequest(new MemberIdentity(5, 3), "m3", urls(3), false, Mode.REPLACE, ""), any -> true),
+                ask(new ReplaceRequest(new MemberIdentity(5, 3), "m3", urls(3), false, false, Mode.REPLACE, ""), any -> true),
                 "belongs to cluster 5",
                 3);
     }
@@ -235,8 +235,8 @@ class ReplacementsTest {
         fake.connected.removeAll(List.of(4L, 5L));
         List<ReplaceResponse> answers = new ArrayList<>();
 
-        fake.newPeer().serve(request(4, 4), any -> true, answers::add);
-        fake.newPeer().serve(request(5, 5), any -> true, answers::add);
+        fake.newPeer().serve(request(4, 4), any -> true, false, answers::add);
+        fake.newPeer().serve(request(5, 5), any -> true, false, answers::add);
         fake.applyAll();
 
         assertThat(answers).extracting(ReplaceResponse::kind).containsExactly(Kind.JOIN, Kind.WAIT);

@@ -81,10 +81,10 @@ class SupervisorMachineTest {
         List<Directory> all = new ArrayList<>();
         for (RepairRecord record :
                 List.of(RepairRecord.NONE, record(Step.NONE, Cause.DAMAGED), record(Step.ASKING, Cause.DAMAGED))) {
-            all.add(new Directory(record, IDS, true, MEMBERS, null));
-            all.add(new Directory(record, "", true, MEMBERS, null));
-            all.add(new Directory(record, "", false, List.of(), null));
-            all.add(new Directory(record, IDS, true, MEMBERS, Obstacle.DIRECTORY_IS_LINK.with("wal")));
+            all.add(new Directory(record, IDS, false, true, MEMBERS, null));
+            all.add(new Directory(record, "", false, true, MEMBERS, null));
+            all.add(new Directory(record, "", false, false, List.of(), null));
+            all.add(new Directory(record, IDS, false, true, MEMBERS, Obstacle.DIRECTORY_IS_LINK.with("wal")));
         }
         return all;
     }
@@ -108,7 +108,7 @@ class SupervisorMachineTest {
     }
 
     private static Transition step(boolean repairsEmpty, SupervisorState state, SupervisorEvent event) {
-        return new SupervisorMachine(new Settings(true, repairsEmpty, false, true)).step(state, event, LATE);
+        return new SupervisorMachine(new Settings(true, repairsEmpty, false, true, false)).step(state, event, LATE);
     }
 
     @ParameterizedTest
@@ -152,7 +152,7 @@ class SupervisorMachineTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void shouldNeverStopForARepairWithoutTheFlag(boolean forced) {
-        SupervisorMachine machine = new SupervisorMachine(new Settings(false, true, forced, true));
+        SupervisorMachine machine = new SupervisorMachine(new Settings(false, true, forced, true, false));
         String table = Transitions.table(
                 SupervisorState.class,
                 states(),
@@ -168,7 +168,7 @@ class SupervisorMachineTest {
 
     @Test
     void shouldStopForADirectoryThatHasNeverServedOnlyIfItIsToldTo() {
-        Directory fresh = new Directory(RepairRecord.NONE, "", false, MEMBERS, null);
+        Directory fresh = new Directory(RepairRecord.NONE, "", false, false, MEMBERS, null);
         for (Fault fault : List.of(Fault.NO_DATA, Fault.REFUSED_AS_NEW, Fault.LOST_LOG, Fault.REMOVED)) {
             Failed failed = new Failed(fault, null, fresh);
             assertThat(step(true, new Unpublished(0, null), failed).next()).isInstanceOf(Asking.class);

@@ -152,9 +152,14 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
             reply.accept(ReplaceResponse.UNKNOWN);
         } else {
             asked.add(request.mode());
-            fake.newPeer().serve(request, any -> true, reply::accept);
+            fake.newPeer().serve(request, any -> true, false, reply::accept);
             fake.applyAll();
         }
+    }
+
+    @Override
+    public void presenceAt(String url, Consumer<@Nullable Presence> reply) {
+        throw new AssertionError("a member without --auto-join makes no survey");
     }
 
     @Override
@@ -259,8 +264,9 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         fake.newPeer()
                 .serve(
                         new ReplaceRequest(
-                                new MemberIdentity(FakeCluster.ID, 3), "m3", urls(3), false, Mode.REPLACE, ""),
+                                new MemberIdentity(FakeCluster.ID, 3), "m3", urls(3), false, false, Mode.REPLACE, ""),
                         any -> true,
+                        false,
                         answer -> {});
         fake.applyAll();
         startFailure = null;

@@ -1,0 +1,162 @@
+package dev.cairn.it.cluster;
+
+import static dev.cairn.it.cluster.Group.LIMIT;
+import static dev.cairn.it.cluster.Group.ours;
+import static dev.cairn.it.cluster.Group.real;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.it.process.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: with {@code --auto-join} one command line founds, joins and restarts, and never makes a second cluster. Method:
+ * real processes. The simulation has the races.
+ */
+@Tag("cluster")
+@Timeout(400)
+class AutoJoinTest {
+    private static final String FLAG = "--auto-join";
+    private static final String ROOT = "--user=root:secret";
+    private static final String JOINED = "join: finished";
+
+    @TempDir
+    Path directory;
+
+    private String passwordFlag(String name, String content) throws IOException {
+        return "--initial-root-password-file=" + Files.writeString(directory.resolve(name), content);
+    }
+
+    private static void awaitLine(ServerProcess member, String text) {
+        member.await(text, LIMIT, () -> member.logTail().contains(text));
+    }
+
+    private static Thread begin(ServerProcess member) {
+        return member.startInBackground(LIMIT.multipliedBy(3));
+    }
+
+    private static void assertVoters(Group group, int count, String... flags) {
+        String[] command = new String[flags.length + 2];
+        command[0] = "member";
+        command[1] = "list";
+        System.arraycopy(flags, 0, command, 2, flags.length);
+        assertThat(group.ctlUntilDone(0, command).lines())
+                .hasSize(count)
+                .allMatch(line -> line.contains(", started,") && line.endsWith("false"));
+    }
+
+    @Test
+    void shouldGrowAClusterWithUsersAndTakeBackARemovedMemberOnlyAtItsNextStart() throws IOException {
+        String right = passwordFlag("right", "secret\r\n");
+        try (Group group = Group.found(directory, List.of(FLAG, right, "--bcrypt-cost=4"), ours())) {
+            assertThat(group.ctl(0, "put", "key", "anonymous").err()).contains("user name is empty");
+            group.ctl(0, ROOT, "put", "key", "value").success();
+            ServerProcess second = group.member(group.prepare(ours()));
+
+            assertThat(second.withFlags(group.flags(1, "new")).tryStart(LIMIT)).contains("exit code 1");
+            assertThat(second.logTail()).contains("refusing to found a second cluster", FLAG);
+
+            begin(second.withFlags(group.flags(1, "new", FLAG, passwordFlag("own", "wrong"))));
+            awaitLine(second, "authentication is enabled, so a new member needs");
+            assertVoters(group, 1, ROOT);
+            passwordFlag("own", "secret");
+            awaitLine(second, JOINED);
+            assertVoters(group, 2, ROOT);
+            assertThat(second.dataDirectory().resolve("member/set-aside")).doesNotExist();
+
+            String oldId = group.id(1);
+            group.changeUntilDone(ROOT, "member", "remove", oldId);
+            awaitLine(second, "this member has been removed from its cluster");
+            assertVoters(group, 1, ROOT);
+            second.terminate(LIMIT);
+            second.start();
+            awaitLine(second, JOINED);
+            assertThat(group.id(1)).isNotEqualTo(oldId);
+            assertThat(second.dataDirectory().resolve("member/set-aside/lmdb/data.mdb"))
+                    .isNotEmptyFile();
+
+            passwordFlag("own", "another");
+            second.terminate(LIMIT);
+            second.start();
+            assertThat(group.ctlUntilDone(1, ROOT, "get", "key")).contains("value");
+            assertThat(group.ctl(1, "--user=root:another", "get", "key").err()).contains("authentication failed");
+        }
+    }
+
+    @Test
+    void shouldFoundOnlyWhenEveryPeerHasAnsweredThatItIsEmpty() {
+        try (Group group = Group.unstarted(directory, List.of(FLAG), ours(), ours(), ours())) {
+            String silence = "m2 (" + group.member(2).peerUrl() + ") has not answered that it is empty";
+            for (int i : List.of(0, 1)) {
+                begin(group.member(i));
+            }
+            for (int i : List.of(0, 1)) {
+                awaitLine(group.member(i), silence);
+                assertThat(group.member(i).dataDirectory().resolve("member/wal"))
+                        .doesNotExist();
+            }
+            group.start(2);
+            for (int i = 0; i < group.size(); i++) {
+                group.ctlUntilDone(i, "put", "key", "value");
+                assertThat(group.member(i).log()).contains("join: founding").doesNotContain("repair: ");
+            }
+            assertVoters(group, 3);
+
+            // Without the flag, these two would be the quorum of an empty cluster.
+            for (int i : List.of(0, 1)) {
+                group.member(i).kill();
+            }
+            for (int i : List.of(0, 1)) {
+                begin(group.member(i).withoutData());
+            }
+            for (int i : List.of(0, 1)) {
+                awaitLine(group.member(i), "which has no leader");
+                assertThat(group.member(i).logTail()).doesNotContain("join: founding");
+            }
+            assertThat(group.ctlUntilDone(2, "get", "key", "--consistency=s")).contains("value");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("faults")
+    void shouldJoinOneAtATimeByCertificatesAndReplaceALostVolume() throws IOException {
+        List<String> flags = List.of(FLAG, passwordFlag("right", "secret"), "--bcrypt-cost=4");
+        try (Group group = Group.found(directory, PeerTls.FILES, flags, ours())) {
+            group.ctl(0, ROOT, "put", "key", "value").success();
+            List<Integer> added = List.of(group.prepare(ours()), group.prepare(ours()));
+            added.forEach(i -> begin(group.member(i).withFlags(group.flags(i, "new", FLAG, "--max-learners=2"))));
+            added.forEach(i -> awaitLine(group.member(i), JOINED));
+            assertVoters(group, 3, ROOT);
+
+            group.member(0).kill();
+            group.member(0).withoutData().withFlags(group.flags(0, "new", FLAG)).start();
+            awaitLine(group.member(0), "repair: finished");
+            assertVoters(group, 3, ROOT);
+            assertThat(group.ctlUntilDone(0, ROOT, "get", "key")).contains("value");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("mixes")
+    void shouldWaitBesideEtcdUntilAnOperatorHasAddedIt() {
+        try (Group group = Group.found(directory, real())) {
+            group.ctl(0, "put", "key", "value").success();
+            ServerProcess second = group.member(group.prepare(ours()));
+            begin(second.withFlags(group.flags(1, "new", FLAG)));
+            awaitLine(second, "the peers cannot add a member at its own request");
+
+            // The cluster has no quorum until this voter starts.
+            group.ctl(0, "member", "add", "m1", "--peer-urls=" + second.peerUrl())
+                    .success();
+            assertThat(group.ctlUntilDone(1, "get", "key")).contains("value");
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package dev.cairn.member.access;
+
+import dev.cairn.auth.AuthException;
+import dev.cairn.auth.AuthSnapshot;
+import dev.cairn.auth.password.PasswordHasher;
+import dev.cairn.auth.password.PasswordRequests;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.Proposer;
+import dev.cairn.proto.etcdserverpb.AuthEnableRequest;
+import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
+import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates root and enables authentication for {@code --initial-root-password-file}, before the member serves clients.
+ * Thread-safe; never blocks.
+ *
+ * <p>The steps are ordinary entries: add the user, grant it the role root, enable, and add that role. Each follows from
+ * the applied users, and fails without effect if it is done. So all members may take them at once, and any member
+ * continues after a crash. No step changes a password.
+ *
+ * <p>The role is added last, so that its existence marks the end. If authentication is off although root has an
+ * existing role, an operator has disabled it, and it stays off.
+ */
+public final class InitialRoot {
+    private static final Logger LOG = LoggerFactory.getLogger(InitialRoot.class);
+    private static final String ROOT = AuthSnapshot.ROOT;
+
+    /** The interval at which {@link #check} is to be called. */
+    public static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final String password;
+    private final PasswordHasher hasher;
+    private final Supplier<AuthSnapshot> users;
+    private final Proposer proposer;
+    private final Executor hashing;
+    private final AtomicBoolean busy = new AtomicBoolean();
+    private final CompletableFuture<Void> done = new CompletableFuture<>();
+
+    /** Whether this member has taken a step. If not, it leaves a cluster with authentication as it is. */
+    private volatile boolean began;
+
+    /** @param proposer has the permissions of root */
+    public InitialRoot(
+            String password, PasswordHasher hasher, Supplier<AuthSnapshot> users, Proposer proposer, Executor hashing) {
+        this.password = password;
+        this.hasher = hasher;
+        this.users = users;
+        this.proposer = proposer;
+        this.hashing = hashing;
+    }
+
+    /** Completes when the member may serve clients. */
+    public CompletableFuture<Void> done() {
+        return done;
+    }
+
+    /** Takes the next step unless one is under way. The applied users are up to date once the member is published. */
+    public void check(boolean published) {
+        if (published && !done.isDone() && busy.compareAndSet(false, true)) {
+            try {
+                hashing.execute(this::step);
+            } catch (RejectedExecutionException e) {
+                busy.set(false);
+            }
+        }
+    }
+
+    private void step() {
+        AuthSnapshot now = users.get();
+        InternalRaftRequest.Builder request;
+        try {
+            request = next(now);
+        } catch (AuthException e) {
+            throw new IllegalStateException("the password or the user was checked before", e);
+        }
+        if (request == null) {
+            report(now);
+            done.complete(null);
+            return;
+        }
+        // A step fails if another member was faster, or if the quorum is gone. The next check looks again.
+        proposer.propose(request, Completion.of(response -> busy.set(false), error -> busy.set(false)));
+    }
+
+    private InternalRaftRequest.@Nullable Builder next(AuthSnapshot now) throws AuthException {
+        InternalRaftRequest.Builder request = InternalRaftRequest.newBuilder();
+        boolean hasRole = now.roleNames().contains(ROOT);
+        if (now.isEnabled()) {
+            return began && !hasRole
+                    ? request.setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT))
+                    : null;
+        }
+        if (!now.userNames().contains(ROOT)) {
+            began = true;
+            var user = AuthUserAddRequest.newBuilder().setName(ROOT).setPassword(password);
+            return request.setAuthUserAdd(PasswordRequests.hashed(user.build(), hasher));
+        }
+        if (!now.rolesOf(ROOT).contains(ROOT)) {
+            began = true;
+            return request.setAuthUserGrantRole(
+                    AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT));
+        }
+        if (hasRole && !began) {
+            return null;
+        }
+        began = true;
+        return request.setAuthEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
+    private void report(AuthSnapshot now) {
+        if (!now.isEnabled()) {
+            LOG.warn("authentication stays disabled despite --initial-root-password-file, because root was set up"
+                    + " before; run \"etcdctl auth enable\"");
+        } else if (began) {
+            LOG.info("enabled authentication for --initial-root-password-file");
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package dev.cairn.member.repair;
+
+import static dev.cairn.member.repair.SupervisorMachine.to;
+
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.RepairReason.Cause;
+import dev.cairn.member.repair.RepairRecord.Step;
+import dev.cairn.member.repair.SupervisorAction.AskToJoin;
+import dev.cairn.member.repair.SupervisorAction.Do;
+import dev.cairn.member.repair.SupervisorAction.MoveFiles;
+import dev.cairn.member.repair.SupervisorAction.RecordIdentity;
+import dev.cairn.member.repair.SupervisorAction.RecordRequest;
+import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
+import dev.cairn.member.repair.SupervisorAction.RefuseStart;
+import dev.cairn.member.repair.SupervisorAction.Wait;
+import dev.cairn.member.repair.SupervisorEvent.Identified;
+import dev.cairn.member.repair.SupervisorEvent.Refused;
+import dev.cairn.member.repair.SupervisorEvent.Rejected;
+import dev.cairn.member.repair.SupervisorEvent.Replaced;
+import dev.cairn.member.repair.SupervisorEvent.Surveyed;
+import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
+import dev.cairn.member.repair.SupervisorMachine.Transition;
+import dev.cairn.member.repair.SupervisorState.Asking;
+import dev.cairn.member.repair.SupervisorState.Closed;
+import dev.cairn.member.repair.SupervisorState.Ended;
+import dev.cairn.member.repair.SupervisorState.Request;
+import dev.cairn.member.repair.SupervisorState.Seeking;
+import dev.cairn.member.repair.SupervisorState.SettingAside;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of {@link SupervisorMachine} for a member with {@code --auto-join} that belongs to no cluster: it is empty,
+ * or its files are those of a removed member. Stateless.
+ *
+ * <p>Each second, such a member makes a {@link Survey}. If the verdict is ASK, it then sends the round of requests that
+ * a repair sends ({@link Repair}), marked as those of a member that joins.
+ *
+ * <pre>
+ * state     event           condition                                 next state
+ * Seeking   Surveyed FOUND                                            Closed; it then founds the cluster
+ *           Surveyed ENTER, Replaced   the directory has no files     Closed; it then joins
+ *           Surveyed ENTER, Replaced                                  SettingAside; the files are never deleted
+ *           Surveyed WAIT   the lists have differed for 30 s          Ended
+ *           Surveyed ASK, Surveyed WAIT, Refused, Rejected            Seeking
+ *           Identified      the cluster has a member at its URLs      Asking, for the repair of that member
+ *           VolumeChanged                                             Closed
+ * </pre>
+ *
+ * Members whose lists differ can found nothing, and a process cannot learn a new list. So it exits, and its next start
+ * reads the flags again.
+ */
+final class JoinMachine {
+    private static final long DISAGREEMENT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private JoinMachine() {}
+
+    /** Returns null if the event cannot occur in this state. */
+    static @Nullable Transition transition(Seeking state, SupervisorEvent event, long nowNanos) {
+        if (event instanceof Surveyed surveyed) {
+            return surveyed(state, surveyed.outcome(), nowNanos);
+        }
+        if (event instanceof Refused refused) {
+            return to(state, new Wait(refused.refusal()));
+        }
+        if (event instanceof Rejected) {
+            // Only a release without --auto-join fails to find a member that asks to be added.
+            return to(state, new Wait(Obstacle.NO_PEER_ADMITS.with()));
+        }
+        if (event instanceof Replaced replaced) {
+            return enter(state, replaced.identity(), replaced.members());
+        }
+        if (event instanceof Identified identified) {
+            return repair(state, identified, nowNanos);
+        }
+        return event instanceof VolumeChanged ? to(new Closed(null), Do.UNLOCK) : null;
+    }
+
+    private static @Nullable Transition surveyed(Seeking state, Survey.Outcome outcome, long nowNanos) {
+        return switch (outcome.verdict()) {
+            case FOUND -> state.wasRemoved() ? null : start(Step.FOUNDING, outcome.identity(), outcome.members());
+            case ENTER -> enter(state, outcome.identity(), outcome.members());
+            case ASK ->
+                to(
+                        state.disagreeingSince(null),
+                        new AskToJoin(
+                                new RepairRecord(Step.NONE, RepairReason.NONE, outcome.identity(), outcome.members())));
+            case WAIT -> postpone(state, outcome.refusal(), nowNanos);
+        };
+    }
+
+    private static Transition postpone(Seeking state, Refusal refusal, long nowNanos) {
+        if (refusal.obstacle() != Obstacle.LISTS_DIFFER) {
+            return to(state.disagreeingSince(null), new Wait(refusal));
+        }
+        Long sinceNanos = state.disagreementNanos();
+        if (sinceNanos != null && nowNanos - sinceNanos >= DISAGREEMENT_NANOS) {
+            return to(new Ended(null), new RefuseStart(refusal));
+        }
+        return to(sinceNanos == null ? state.disagreeingSince(nowNanos) : state, new Wait(refusal));
+    }
+
+    private static Transition enter(Seeking state, MemberIdentity identity, List<Member> members) {
+        if (state.isBlank()) {
+            return start(Step.JOINING, identity, members);
+        }
+        RepairRecord successor = new RepairRecord(Step.SETTING_ASIDE, RepairReason.NONE, identity, members);
+        return to(new SettingAside(), new RecordSuccessor(successor), new MoveFiles(false));
+    }
+
+    /** The record takes effect like a log: from here on, the member never reports that it is empty. */
+    private static Transition start(Step step, MemberIdentity identity, List<Member> members) {
+        RepairRecord record = new RepairRecord(step, RepairReason.NONE, identity, members);
+        return to(new Closed(null), new RecordIdentity(record), Do.UNLOCK);
+    }
+
+    private static Transition repair(Seeking state, Identified identified, long nowNanos) {
+        RepairRecord record =
+                new RepairRecord(Step.ASKING, Cause.EMPTY.reason(), identified.identity(), identified.members());
+        long reopenNanos = nowNanos + SupervisorMachine.PATIENCE_AFTER_START_NANOS;
+        Asking next = new Asking(new Request(record, state.directoryIds(), 1), null, reopenNanos, null, false);
+        return to(next, new RecordRequest(record), Do.ASK);
+    }
+}

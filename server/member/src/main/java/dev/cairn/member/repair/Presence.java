@@ -1,0 +1,55 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import java.util.List;
+
+/**
+ * A member's answer to a {@link Survey}: whether it is empty, and otherwise which cluster it runs. Immutable.
+ *
+ * @param peerUrls the URLs of the member that answers. A name may be out of date and lead to another machine, so an
+ *     answer counts only for these URLs.
+ * @param clusterId for RUNS, the ID of its cluster; for EMPTY, the ID of the cluster that it would found, or 0 if it
+ *     founds none
+ * @param members for RUNS, the members as far as it has applied its log
+ * @param directoryIds for RUNS, the directory IDs that it knows; may be empty
+ */
+public record Presence(
+        Kind kind,
+        List<String> peerUrls,
+        long clusterId,
+        List<Member> members,
+        String directoryIds,
+        boolean hasLeader) {
+    /** The kinds of answer. */
+    public enum Kind {
+        /** The member has no data, and looks for its cluster. */
+        EMPTY,
+        /** The member has belonged to a cluster, and does not run: it has been removed, or waits for its repair. */
+        STOPPED,
+        /** The member runs on its data, with or without a quorum. */
+        RUNS
+    }
+
+    public Presence {
+        peerUrls = List.copyOf(peerUrls);
+        members = List.copyOf(members);
+    }
+
+    static Presence empty(FoundingPlan plan) {
+        return new Presence(
+                Kind.EMPTY, plan.self().peerUrls(), plan.allowed() ? plan.clusterId() : 0, List.of(), "", false);
+    }
+
+    static Presence stopped(List<String> peerUrls) {
+        return new Presence(Kind.STOPPED, peerUrls, 0, List.of(), "", false);
+    }
+
+    /** @param advertised the URLs to report while the member has not applied the entry that adds it */
+    static Presence running(Cluster cluster, List<String> advertised, String directoryIds, boolean hasLeader) {
+        Cluster.View view = cluster.view();
+        Member self = view.member(cluster.localId());
+        List<String> urls = self == null ? advertised : self.peerUrls();
+        return new Presence(Kind.RUNS, urls, cluster.identity().clusterId(), view.members(), directoryIds, hasLeader);
+    }
+}

@@ -1,0 +1,183 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.Presence.Kind;
+import dev.cairn.member.repair.Survey.Outcome;
+import dev.cairn.member.repair.Survey.Verdict;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Concludes from the answers of a {@link Survey} whether a member founds a cluster, joins one, or waits. Immutable.
+ *
+ * <p>The first row that applies counts.
+ *
+ * <pre>
+ * the peers                                                                   verdict
+ * none runs; all listed ones are empty, and have this member's plan           FOUND
+ * none runs                                                                   WAIT
+ * they run several clusters, and not exactly one of these has a leader        WAIT
+ * their cluster has an unused ID for this member; it is the planned cluster   FOUND
+ * their cluster has an unused ID for this member                              ENTER
+ * their cluster has a leader                                                  ASK
+ * otherwise                                                                   WAIT
+ * </pre>
+ *
+ * <p><b>No second cluster.</b> A member founds only if no listed peer is silent, and a peer that has founded never
+ * reports that it is empty again. So while one listed member keeps its data, nobody founds another cluster. Members
+ * that found at the same time have confirmed to each other that they have the same plan, so they write the same log.
+ *
+ * <p><b>No forgotten vote.</b> An ID is <i>unused</i> if every member of the cluster has answered, and none has seen it
+ * publish or knows a directory for it. A member stores a peer's directory ID before it counts that peer's vote or
+ * acknowledgement. So nobody relies on anything that an earlier process has promised under an unused ID. In any doubt
+ * the member asks, and a quorum gives it a new ID.
+ */
+final class SurveyRules {
+    private final FoundingPlan plan;
+
+    /** The answers by the URL that was asked, including those of members that do not have this URL. */
+    private final Map<String, Presence> answers;
+
+    private final List<Presence> running;
+
+    SurveyRules(FoundingPlan plan, Map<String, Presence> answers) {
+        this.plan = plan;
+        this.answers = new TreeMap<>(answers);
+        running = this.answers.keySet().stream()
+                .map(this::answerAt)
+                .filter(presence -> presence != null && presence.kind() == Kind.RUNS)
+                .toList();
+    }
+
+    /** The URLs of the listed members, and of the members that running peers have reported. */
+    List<String> peerUrls() {
+        return peers(running).flatMap(peer -> peer.peerUrls().stream()).toList();
+    }
+
+    Outcome outcome() {
+        if (running.isEmpty()) {
+            Refusal refusal = refusalToFound();
+            return refusal == null ? found() : postpone(refusal);
+        }
+        List<Presence> led = running.stream().filter(Presence::hasLeader).toList();
+        List<Presence> witnesses = led.isEmpty() ? running : led;
+        Presence witness = witnesses.get(0);
+        long clusterId = witness.clusterId();
+        if (witnesses.stream().anyMatch(other -> other.clusterId() != clusterId)) {
+            return postpone(Obstacle.SEVERAL_CLUSTERS.with());
+        }
+        Member unused = unusedId(witness);
+        if (unused != null) {
+            boolean isPlanned = clusterId == plan.clusterId()
+                    && unused.id() == plan.self().id();
+            return isPlanned && plan.allowed()
+                    ? found()
+                    : outcome(Verdict.ENTER, new MemberIdentity(clusterId, unused.id()), witness.members());
+        }
+        return witness.hasLeader()
+                ? outcome(Verdict.ASK, new MemberIdentity(clusterId, 0), witness.members())
+                : postpone(Obstacle.CLUSTER_WITHOUT_LEADER.with(MemberIdentity.hex(clusterId)));
+    }
+
+    private @Nullable Refusal refusalToFound() {
+        if (!plan.allowed()) {
+            return Obstacle.FOUNDS_NO_CLUSTER.with();
+        }
+        List<Refusal> refusals = peers(List.of())
+                .map(this::refusalToFoundWith)
+                .filter(Objects::nonNull)
+                .toList();
+        // Different lists come first, because a peer that only one of them names may never answer.
+        return refusals.stream()
+                .filter(refusal -> refusal.obstacle() == Obstacle.LISTS_DIFFER)
+                .findFirst()
+                .or(() -> refusals.stream().findFirst())
+                .orElse(null);
+    }
+
+    private @Nullable Refusal refusalToFoundWith(Member peer) {
+        String label = peer.name() + " (" + String.join(",", peer.peerUrls()) + ")";
+        Presence answer = answerOf(peer);
+        if (answer == null) {
+            return peer.peerUrls().stream()
+                    .map(answers::get)
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .map(other -> Obstacle.ANSWERED_BY_OTHER.with(label, String.join(",", other.peerUrls())))
+                    .orElse(Obstacle.PEER_IS_SILENT.with(label));
+        }
+        if (answer.kind() != Kind.EMPTY) {
+            return Obstacle.PEER_HAS_DATA.with(label);
+        }
+        if (answer.clusterId() == 0) {
+            return Obstacle.PEER_FOUNDS_NO_CLUSTER.with(label);
+        }
+        return answer.clusterId() == plan.clusterId() ? null : Obstacle.LISTS_DIFFER.with(label);
+    }
+
+    /** The member at this member's URLs, if the answers prove that its ID is unused; otherwise null. */
+    private @Nullable Member unusedId(Presence witness) {
+        Member own = witness.members().stream()
+                .filter(member -> member.hasAnyOf(plan.self().peerUrls()))
+                .findFirst()
+                .orElse(null);
+        if (own == null) {
+            return null;
+        }
+        List<Presence> cluster = running.stream()
+                .filter(presence -> presence.clusterId() == witness.clusterId())
+                .toList();
+        boolean allAnswer = peers(cluster)
+                .map(this::answerOf)
+                .allMatch(answer -> answer != null && answer.kind() != Kind.STOPPED);
+        return allAnswer && cluster.stream().allMatch(presence -> awaits(presence, own.id())) ? own : null;
+    }
+
+    /** Whether the peer expects this member, and has never heard from it. */
+    private static boolean awaits(Presence peer, long memberId) {
+        DirectoryIds known = DirectoryIds.parse(peer.directoryIds());
+        // A founder has its name from the first entry on, so only its client URLs show that it has run.
+        return (known == null || !known.knows(memberId))
+                && peer.members().stream()
+                        .anyMatch(member ->
+                                member.id() == memberId && member.clientUrls().isEmpty());
+    }
+
+    /** The listed members and those that these peers have reported, except for this member. */
+    private Stream<Member> peers(List<Presence> reporters) {
+        return Stream.concat(plan.members().stream(), reporters.stream().flatMap(peer -> peer.members().stream()))
+                .filter(member -> !member.hasAnyOf(plan.self().peerUrls()));
+    }
+
+    private @Nullable Presence answerOf(Member peer) {
+        return peer.peerUrls().stream()
+                .map(this::answerAt)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private @Nullable Presence answerAt(String url) {
+        Presence answer = answers.get(url);
+        return answer != null && answer.peerUrls().contains(url) ? answer : null;
+    }
+
+    private Outcome found() {
+        return outcome(
+                Verdict.FOUND, new MemberIdentity(plan.clusterId(), plan.self().id()), plan.members());
+    }
+
+    private Outcome outcome(Verdict verdict, MemberIdentity identity, List<Member> members) {
+        return new Outcome(verdict, identity, members, Refusal.NONE, !running.isEmpty());
+    }
+
+    private Outcome postpone(Refusal refusal) {
+        return new Outcome(Verdict.WAIT, RepairRecord.NONE.identity(), List.of(), refusal, !running.isEmpty());
+    }
+}
