@@ -125,8 +125,8 @@ class ImageTest(ContainerTest):
         settings = self.directory / "etcd.yaml"
         settings.write_text("name: a\n")
         for options, advice in (
-            (["--env=ETCD_ROOT_PASSWORD=example"], "etcdctl auth enable"),
-            (["--env=ETCD_ROOT_PASSWORD_FILE=/run/secrets/root", "--entrypoint=etcd"], "etcdctl auth enable"),
+            (["--env=ETCD_ROOT_PASSWORD=example"], "INITIAL_ROOT_PASSWORD"),
+            (["--env=ETCD_ROOT_PASSWORD_FILE=/run/secrets/root", "--entrypoint=etcd"], "INITIAL_ROOT_PASSWORD"),
             (["--env=ETCD_START_FROM_SNAPSHOT=yes"], "etcdutl snapshot restore"),
             (["--env=ALLOW_NONE_AUTHENTICATION=yes"], "ETCD_LISTEN_CLIENT_URLS"),
             ([volume], "ETCD_DATA_DIR"),

@@ -136,8 +136,7 @@ public final class ListeningMember {
     /** Transfers leadership, lets running calls finish, and closes the member. */
     public void stop() {
         server.transferLeadership();
-        server.endStreams();
-        clients.stop(STOP_GRACE, server::refuseWaiting, READING_GRACE);
+        clients.stop(server::endStreams, STOP_GRACE, server::refuseWaiting, READING_GRACE);
         LOG.info("stopping serving peer traffic");
         peers.stop(STOP_GRACE);
         LOG.info("stopped serving peer traffic");

@@ -7,13 +7,13 @@ import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.AppliedIndexWaits;
 import dev.cairn.member.access.AuthMemory;
 import dev.cairn.member.access.RootTokens;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.apply.AuthApplier;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KeyRange;
@@ -28,7 +28,7 @@ public final class AccessControl {
     private final Lessor lessor;
     private final MemberStatus status;
     private final RequestAuthorizer authorizer;
-    private final AppliedIndexWaits waits;
+    private final ReadGate reads;
     private final Access access;
     private final MemoryAccount memory;
 
@@ -46,7 +46,7 @@ public final class AccessControl {
         this.lessor = lessor;
         status = replication.status();
         authorizer = authorizer(lessor, () -> {});
-        waits = new AppliedIndexWaits(status, replication.requestTimeout().toMillis());
+        reads = replication.reads();
         access = access(tokens, config.clientCertAuth());
     }
 
@@ -72,7 +72,7 @@ public final class AccessControl {
     }
 
     private Access access(TokenProvider provider, boolean byCertificate) {
-        return new Access(users, provider, authorizer, status, waits, AttachedKeys.of(lessor), byCertificate);
+        return new Access(users, provider, authorizer, status, reads, AttachedKeys.of(lessor), byCertificate);
     }
 
     public AuthStore users() {
@@ -109,13 +109,8 @@ public final class AccessControl {
         return new AuthApplier(users, authorizer(lessor, store::attachAll), tokens, store::currentRevision);
     }
 
-    /** Called on the apply loop after an entry has been applied. */
-    void applied(long index) {
-        waits.applied(index);
-    }
-
-    /** Fails calls that have waited too long, and removes expired tokens. A periodic duty. */
+    /** Removes expired tokens. A periodic duty. */
     int doWork(long nowNanos) {
-        return waits.doWork(nowNanos) + tokens.doWork(nowNanos);
+        return tokens.doWork(nowNanos);
     }
 }

@@ -124,13 +124,11 @@ public final class StateMachine {
     }
 
     private ApplyLoop.EntryListener entryListener(Neighbours others, ReceivedStores received) {
-        AccessControl access = others.access();
         LeaseRole leases = others.leases().role();
         return (index, term) -> {
             marks.add(index, store.currentRevision(), store.keys());
             snapshots.onApplied(index, term);
             received.onApplied(index);
-            access.applied(index);
             leases.applied(term);
         };
     }

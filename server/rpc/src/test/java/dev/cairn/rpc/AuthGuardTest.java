@@ -9,7 +9,6 @@ import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.AppliedIndexWaits;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.thread.NanoClock;
@@ -45,7 +44,7 @@ class AuthGuardTest {
             TokenProviders.none(),
             new RequestAuthorizer(noLeases),
             status,
-            new AppliedIndexWaits(status, 1000),
+            read -> read.complete(0L),
             (executor, then) -> then.complete(true),
             false);
 

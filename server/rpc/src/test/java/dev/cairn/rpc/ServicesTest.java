@@ -15,7 +15,6 @@ import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.AppliedIndexWaits;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.Completion;
@@ -481,7 +480,7 @@ class ServicesTest {
                 tokens,
                 new RequestAuthorizer(none),
                 status,
-                new AppliedIndexWaits(status, 1000),
+                read -> read.complete(0L),
                 (executor, then) -> then.complete(true),
                 false);
     }

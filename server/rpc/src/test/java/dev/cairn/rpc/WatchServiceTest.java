@@ -8,7 +8,6 @@ import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.AppliedIndexWaits;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.loop.StatusBoard;
@@ -58,7 +57,7 @@ class WatchServiceTest {
             TokenProviders.none(),
             new RequestAuthorizer(noLeases),
             status,
-            new AppliedIndexWaits(status, 1000),
+            read -> read.complete(0L),
             (executor, then) -> then.complete(true),
             false);
     private final MemoryPlan memory = MemoryPlan.ofHeap(192 << 20);

@@ -15,6 +15,7 @@ import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.api.ReadGate;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.IdentityResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -22,6 +23,7 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The outcome usually comes at once on the calling thread. In two cases it comes later, on the executor of the
  * credentials. First, a token may have been created by an entry that this member has yet to apply; the call then waits
- * for that entry, and fails with INVALID_AUTH_TOKEN if that takes too long. Second, a check that depends on the keys
+ * until the member has caught up, and fails with INVALID_AUTH_TOKEN if the token is still unknown. Second, a check that depends on the keys
  * attached to a lease waits until they are known after a start.
  */
 public final class Access {
@@ -46,7 +48,7 @@ public final class Access {
     private final TokenProvider tokens;
     private final RequestAuthorizer authorizer;
     private final MemberStatus status;
-    private final AppliedIndexWaits waits;
+    private final ReadGate reads;
     private final AttachedKeys attachedKeys;
     private final boolean namedByCertificate;
 
@@ -56,14 +58,14 @@ public final class Access {
             TokenProvider tokens,
             RequestAuthorizer authorizer,
             MemberStatus status,
-            AppliedIndexWaits waits,
+            ReadGate reads,
             AttachedKeys attachedKeys,
             boolean namedByCertificate) {
         this.store = store;
         this.tokens = tokens;
         this.authorizer = authorizer;
         this.status = status;
-        this.waits = waits;
+        this.reads = reads;
         this.attachedKeys = attachedKeys;
         this.namedByCertificate = namedByCertificate;
     }
@@ -94,12 +96,11 @@ public final class Access {
         }
         // Read before the token is looked up, because tokens are assigned before the applied index is published.
         long appliedIndex = status.appliedIndex();
-        long nowNanos = System.nanoTime();
-        AuthInfo who = tokens.identityOf(token, now.revision(), nowNanos);
+        AuthInfo who = tokens.identityOf(token, now.revision(), System.nanoTime());
         if (who != null) {
             then.complete(who);
         } else if (tokens.indexOf(token) > appliedIndex) {
-            awaitToken(caller, token, nowNanos, then);
+            awaitToken(caller, token, then);
         } else {
             refuse(token, then);
         }
@@ -190,23 +191,24 @@ public final class Access {
         return name == null ? AuthInfo.NONE : new AuthInfo(name, now.revision());
     }
 
-    private void awaitToken(Credentials caller, String token, long nowNanos, Completion<AuthInfo> then) {
-        boolean waiting = waits.await(
-                tokens.indexOf(token),
-                nowNanos,
-                then::isAbandoned,
-                applied -> caller.executor().execute(() -> {
-                    if (applied) {
-                        identify(caller, then);
-                    } else if (then.isAbandoned()) {
-                        then.fail(EtcdError.REQUEST_CANCELED);
-                    } else {
-                        refuse(token, then);
-                    }
-                }));
-        if (!waiting) {
-            then.fail(EtcdError.TOO_MANY_REQUESTS);
-        }
+    /**
+     * A token is issued after its entry is committed, so a linearizable read decides whether it is valid. Waiting for the
+     * entry itself would hold the tokens of the cluster before a restore until the timeout. A client with a shorter
+     * deadline would then never learn that it must log in again.
+     */
+    private void awaitToken(Credentials caller, String token, Completion<AuthInfo> then) {
+        Consumer<@Nullable EtcdError> decide = error -> caller.executor().execute(() -> {
+            if (then.isAbandoned()) {
+                then.fail(EtcdError.REQUEST_CANCELED);
+            } else if (error == EtcdError.LEADER_CHANGED || tokens.indexOf(token) <= status.appliedIndex()) {
+                identify(caller, then);
+            } else if (error == EtcdError.TOO_MANY_REQUESTS) {
+                then.fail(error);
+            } else {
+                refuse(token, then);
+            }
+        });
+        reads.await(Completion.of(index -> decide.accept(null), decide::accept));
     }
 
     private static void refuse(String token, Completion<AuthInfo> then) {

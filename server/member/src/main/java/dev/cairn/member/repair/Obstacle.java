@@ -29,8 +29,8 @@ public enum Obstacle {
     ANSWERED_BY_OTHER("no peer runs a cluster, and in place of %s, the member with the peer URLs %s answers"),
     PEER_HAS_DATA("no peer runs a cluster, but %s has belonged to one"),
     PEER_FOUNDS_NO_CLUSTER("no peer runs a cluster, and %s has --initial-cluster-state=existing"),
-    FOUNDS_NO_CLUSTER("no peer runs a cluster, and this member founds none: it has been removed from one, or has"
-            + " --initial-cluster-state=existing"),
+    FOUNDS_NO_CLUSTER("no peer runs a cluster, and this member founds none: it has been removed from one, or its"
+            + " --initial-cluster-state is existing"),
     LISTS_DIFFER("%s is empty too, but has another --initial-cluster or --initial-cluster-token"),
     SEVERAL_CLUSTERS("the peers run different clusters"),
     CLUSTER_WITHOUT_LEADER("the peers run cluster %s, which has no leader"),

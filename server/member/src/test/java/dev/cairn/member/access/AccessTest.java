@@ -74,7 +74,7 @@ class AccessTest {
             """;
 
     private final FakeStatus status = new FakeStatus();
-    private final AppliedIndexWaits waits = new AppliedIndexWaits(status, 1000);
+    private final ArrayDeque<Completion<Long>> reads = new ArrayDeque<>();
     private final SimpleTokenProvider tokens =
             new SimpleTokenProvider(new SecureRandom(), TTL_SECONDS, () -> 0, () -> false);
     private final ArrayDeque<Runnable> eventLoop = new ArrayDeque<>();
@@ -98,7 +98,7 @@ class AccessTest {
             }
         };
         AttachedKeys known = (executor, then) -> keyWaits.add(then);
-        return new Access(users, tokens, new RequestAuthorizer(keys), status, waits, known, namedByCertificate);
+        return new Access(users, tokens, new RequestAuthorizer(keys), status, reads::add, known, namedByCertificate);
     }
 
     @BeforeEach
@@ -127,9 +127,10 @@ class AccessTest {
         asked.identify(new Credentials(token, session, eventLoop::add), Completion.of(outcomes::add, outcomes::add));
     }
 
-    private void apply(long index) {
+    /** Completes the linearizable read that waits. */
+    private void catchUp(long index) {
         status.appliedIndex = index;
-        waits.applied(index);
+        reads.remove().complete(index);
     }
 
     private void runEventLoop() {
@@ -150,11 +151,11 @@ class AccessTest {
         String letters = tokens.draw();
         identify(access, letters + ".7", null);
         assertThat(outcomes).isEmpty();
-        apply(6);
+        reads.remove().fail(EtcdError.LEADER_CHANGED);
         runEventLoop();
         assertThat(outcomes).isEmpty();
         tokens.assign(letters, 7, "alice", System.nanoTime());
-        apply(7);
+        catchUp(7);
         assertThat(outcomes).as("the apply loop hands over").isEmpty();
         runEventLoop();
         assertThat(outcomes).containsExactly(identity("alice"));
@@ -164,7 +165,15 @@ class AccessTest {
     void shouldRejectTokenThatItsEntryDidNotCreate() {
         status.appliedIndex = 5;
         identify(access, "abcdefghijklmnop.7", null);
-        apply(7);
+        catchUp(7);
+        runEventLoop();
+        assertThat(outcomes).containsExactly(EtcdError.INVALID_AUTH_TOKEN);
+    }
+
+    @Test
+    void shouldRejectTokenBeyondTheCommittedLog() {
+        identify(access, "abcdefghijklmnop.999999999999", null);
+        catchUp(7);
         runEventLoop();
         assertThat(outcomes).containsExactly(EtcdError.INVALID_AUTH_TOKEN);
     }
@@ -172,7 +181,7 @@ class AccessTest {
     @Test
     void shouldRejectTokenAfterTheTimeout() {
         identify(access, "abcdefghijklmnop.999999999999", null);
-        waits.doWork(System.nanoTime() + TimeUnit.SECONDS.toNanos(1));
+        reads.remove().fail(EtcdError.TIMEOUT);
         runEventLoop();
         assertThat(outcomes).containsExactly(EtcdError.INVALID_AUTH_TOKEN);
     }

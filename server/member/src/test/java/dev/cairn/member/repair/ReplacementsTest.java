@@ -69,6 +69,43 @@ class ReplacementsTest {
         assertThat(fake.cluster.view().members()).hasSize(2);
     }
 
+    private ReplaceResponse join(long member, boolean replica, Predicate<Member> mayAsk, boolean mayAdd) {
+        var identity = new MemberIdentity(FakeCluster.ID, 0);
+        var request = new ReplaceRequest(identity, "m" + member, urls(member), replica, true, Mode.REPLACE, "token");
+        List<ReplaceResponse> answers = new ArrayList<>();
+        fake.newPeer().serve(request, mayAsk, mayAdd, answers::add);
+        fake.applyAll();
+        assertThat(answers).hasSize(1);
+        return answers.get(0);
+    }
+
+    @Test
+    void shouldAddOneEntitledMemberAtATime() {
+        fake.learnersMax = 2;
+        assertWaits(join(4, false, any -> true, false), "authentication is enabled", 3);
+        assertWaits(join(4, false, any -> false, true), "the peer certificate is not", 3);
+        assertThat(fake.cluster.view().members()).hasSize(3);
+
+        ReplaceResponse answer = join(4, false, any -> true, true);
+        assertThat(answer.kind()).isEqualTo(Kind.JOIN);
+        assertThat(RepairIds.awaitsPromotion(fake.cluster, answer.identity().memberId()))
+                .isTrue();
+        assertThat(join(4, false, any -> true, true).identity()).isEqualTo(answer.identity());
+        assertWaits(join(5, false, any -> true, true), "is joining", 3);
+        assertThat(fake.cluster.view().members()).hasSize(4);
+    }
+
+    @Test
+    void shouldAddAReplicaThatIsNeverPromotedAndNameAMemberThatExists() {
+        long replica = join(4, true, any -> true, true).identity().memberId();
+        assertThat(fake.cluster.view().member(replica)).isNotNull();
+        assertThat(RepairIds.awaitsPromotion(fake.cluster, replica)).isFalse();
+
+        ReplaceResponse answer = join(3, false, any -> true, true);
+        assertThat(answer.kind()).isEqualTo(Kind.IDENTIFIED);
+        assertThat(answer.identity().memberId()).isEqualTo(3);
+    }
+
     @Test
     void shouldReplaceAVoterOnceHoweverOftenItAsks() {
         ReplaceResponse answer = ask(3, 3);

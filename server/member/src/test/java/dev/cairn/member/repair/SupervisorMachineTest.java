@@ -19,6 +19,7 @@ import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
 import dev.cairn.member.repair.SupervisorEvent.Replaced;
 import dev.cairn.member.repair.SupervisorEvent.Started;
+import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorMachine.Settings;
@@ -29,11 +30,14 @@ import dev.cairn.member.repair.SupervisorState.Damaged;
 import dev.cairn.member.repair.SupervisorState.Ended;
 import dev.cairn.member.repair.SupervisorState.Removed;
 import dev.cairn.member.repair.SupervisorState.Request;
+import dev.cairn.member.repair.SupervisorState.Retired;
+import dev.cairn.member.repair.SupervisorState.Seeking;
 import dev.cairn.member.repair.SupervisorState.Serving;
 import dev.cairn.member.repair.SupervisorState.SettingAside;
 import dev.cairn.member.repair.SupervisorState.Starting;
 import dev.cairn.member.repair.SupervisorState.Stopped;
 import dev.cairn.member.repair.SupervisorState.Unpublished;
+import dev.cairn.member.repair.Survey.Verdict;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.testing.Transitions;
 import java.util.ArrayList;
@@ -67,14 +71,15 @@ class SupervisorMachineTest {
             states.add(new Asking(new Request(request.record(), request.directoryIds(), 2), null, 0, 0L, true));
             states.add(new Removed(request));
         }
-        states.addAll(List.of(new SettingAside(), new Ended(null)));
+        states.addAll(List.of(new Seeking(false, true, "", null), new Seeking(true, false, IDS, 0L)));
+        states.addAll(List.of(new Retired(), new SettingAside(), new Ended(null)));
         return states;
     }
 
     /** Whether a member without {@code --auto-repair} can be in this state. */
     private static boolean isPlain(SupervisorState state) {
         boolean knowsDamage = state instanceof Damaged || (state instanceof Unpublished run && run.damage() != null);
-        return !knowsDamage && !(state instanceof Stopped);
+        return !knowsDamage && !(state instanceof Stopped) && !(state instanceof Seeking);
     }
 
     private static List<Directory> directories() {
@@ -83,7 +88,7 @@ class SupervisorMachineTest {
                 List.of(RepairRecord.NONE, record(Step.NONE, Cause.DAMAGED), record(Step.ASKING, Cause.DAMAGED))) {
             all.add(new Directory(record, IDS, false, true, MEMBERS, null));
             all.add(new Directory(record, "", false, true, MEMBERS, null));
-            all.add(new Directory(record, "", false, false, List.of(), null));
+            all.add(new Directory(record, "", true, false, List.of(), null));
             all.add(new Directory(record, IDS, false, true, MEMBERS, Obstacle.DIRECTORY_IS_LINK.with("wal")));
         }
         return all;
@@ -103,8 +108,17 @@ class SupervisorMachineTest {
         }
         events.add(new Identified(new MemberIdentity(FakeCluster.ID, 9), MEMBERS));
         List.of("", "1=a,3=c", "1=a,3=f").forEach(ids -> events.add(new Replaced(SELF, MEMBERS, ids)));
+        Arrays.stream(Verdict.values()).forEach(verdict -> events.add(surveyed(verdict, Obstacle.LISTS_DIFFER)));
         events.addAll(List.of(new Rejected(Refusal.NONE), new VolumeChanged(), new FilesMoved()));
         return events;
+    }
+
+    private static Surveyed surveyed(Verdict verdict, Obstacle obstacle) {
+        return new Surveyed(new Survey.Outcome(verdict, SELF, MEMBERS, new Refusal(obstacle, ""), false));
+    }
+
+    private static Transition stepJoining(SupervisorState state, SupervisorEvent event) {
+        return new SupervisorMachine(new Settings(true, true, false, true, true)).step(state, event, LATE);
     }
 
     private static Transition step(boolean repairsEmpty, SupervisorState state, SupervisorEvent event) {
@@ -145,8 +159,43 @@ class SupervisorMachineTest {
                         Removed Replaced: SettingAside
                         Removed Rejected: Ended
                         Removed VolumeChanged: Closed
+                        Seeking Refused: Seeking
+                        Seeking Identified: Asking
+                        Seeking Replaced: Closed SettingAside
+                        Seeking Surveyed: Closed Ended Seeking SettingAside
+                        Seeking Rejected: Seeking
+                        Seeking VolumeChanged: Closed
                         SettingAside FilesMoved: Closed
                         """);
+    }
+
+    @Test
+    void shouldFollowTheRowsOfAutoJoin() {
+        String table = Transitions.table(
+                SupervisorState.class,
+                states(),
+                SupervisorEvent.class,
+                events(),
+                (state, event) -> stepJoining(state, event).next());
+
+        assertThat(table.lines().filter(row -> row.matches(".*(Failed:.*(Seeking|Retired)|(Asking|Removed) Rejected).*")))
+                .containsExactlyInAnyOrder(
+                        "Starting Failed: Asking Ended Seeking",
+                        "Serving Failed: Asking Ended Retired",
+                        "Damaged Failed: Asking Ended Retired",
+                        "Asking Rejected: Closed",
+                        "Removed Rejected: Closed");
+    }
+
+    @Test
+    void shouldExitOnlyIfTheListsHaveDifferedInEverySurvey() {
+        Seeking disagreeing = new Seeking(false, true, "", 0L);
+        Surveyed differ = surveyed(Verdict.WAIT, Obstacle.LISTS_DIFFER);
+        assertThat(stepJoining(disagreeing, differ).next()).isInstanceOf(Ended.class);
+
+        SupervisorState interrupted = stepJoining(disagreeing, surveyed(Verdict.WAIT, Obstacle.PEER_IS_SILENT))
+                .next();
+        assertThat(stepJoining(interrupted, differ).next()).isEqualTo(new Seeking(false, true, "", LATE));
     }
 
     @ParameterizedTest

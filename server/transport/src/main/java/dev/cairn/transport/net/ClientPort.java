@@ -372,22 +372,25 @@ public final class ClientPort {
      * for a port that is bound but not serving.
      */
     public void stop(Duration grace) {
-        stop(grace, () -> {}, Duration.ZERO);
+        stop(() -> {}, grace, () -> {}, Duration.ZERO);
     }
 
     /**
      * Stops the port.
      *
+     * @param afterGoAway ends the calls that would not end by themselves. Their clients have been told to leave by then,
+     *     so they do not log in here once more, for a token that the next server may not know.
      * @param beforeCut runs if calls are still in flight after the grace period; the responses that it causes are still
      *     sent
      * @param reading how much longer clients may take to read responses
      */
-    public void stop(Duration grace, Runnable beforeCut, Duration reading) {
+    public void stop(Runnable afterGoAway, Duration grace, Runnable beforeCut, Duration reading) {
         http.stopListening();
         metrics.stopListening();
         for (GrpcListener server : servers) {
             server.drain();
         }
+        afterGoAway.run();
         http.closeConnections(grace);
         metrics.closeConnections(grace);
         if (!await(grace)) {
