@@ -43,6 +43,9 @@ final class InitialMembership {
     /** Short, because the other members may not run yet. */
     private static final Duration FOUNDING_LIMIT = Duration.ofSeconds(1);
 
+    /** With little CPU, the first request of a JVM can use up the short limit although the peer responds at once. */
+    private static final Duration SECOND_FOUNDING_LIMIT = Duration.ofSeconds(4);
+
     private static final Duration JOINING_LIMIT = Duration.ofSeconds(10);
     private static final String OLDEST_CLUSTER = "3.0.0";
 
@@ -266,8 +269,16 @@ final class InitialMembership {
 
     /** The cluster that the other members already run; null if none of them responds. */
     private PeerQueries.@Nullable RemoteCluster running(List<Member> members) throws InterruptedException {
+        long begunNanos = System.nanoTime();
+        PeerQueries.RemoteCluster running = running(members, FOUNDING_LIMIT);
+        boolean timedOut = running == null && System.nanoTime() - begunNanos >= FOUNDING_LIMIT.toNanos();
+        return timedOut ? running(members, SECOND_FOUNDING_LIMIT) : running;
+    }
+
+    private PeerQueries.@Nullable RemoteCluster running(List<Member> members, Duration limit)
+            throws InterruptedException {
         try {
-            return peers.cluster(urlsOfOthers(members), FOUNDING_LIMIT, true);
+            return peers.cluster(urlsOfOthers(members), limit, true);
         } catch (IOException e) {
             return null;
         }

@@ -169,17 +169,20 @@ public final class PeerRepairs implements Repair.Transport {
     }
 
     /** What the peer URLs serve while the member waits. */
-    public Router routes(Supplier<Presence> presence) {
+    public Router routes(Supplier<@Nullable Presence> presence) {
         Router router = Router.plain();
         addIdentity(router, presence);
         return router;
     }
 
-    private void addIdentity(Router router, Supplier<Presence> presence) {
-        router.get(
-                PRESENCE,
-                request ->
-                        completedFuture(HttpResponse.of(200, "application/json", RepairFormat.encode(presence.get()))));
+    private void addIdentity(Router router, Supplier<@Nullable Presence> presence) {
+        router.get(PRESENCE, request -> {
+            Presence now = presence.get();
+            return completedFuture(
+                    now == null
+                            ? HttpResponse.plain(503, "the member is starting\n")
+                            : HttpResponse.of(200, "application/json", RepairFormat.encode(now)));
+        });
         router.get(PROCESS, request -> completedFuture(HttpResponse.plain(200, token)));
     }
 

@@ -8,17 +8,20 @@ import dev.cairn.member.membership.Founders;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The cluster that a member with {@code --auto-join} founds if none exists. Its IDs are those that etcd derives from
  * the same flags. Immutable.
  *
  * @param members the members of {@code --initial-cluster}, including {@code self}
+ * @param witnesses members of earlier lists that must be empty too
  * @param allowed false with {@code --initial-cluster-state=existing}
  */
-public record FoundingPlan(Member self, List<Member> members, boolean allowed) {
+public record FoundingPlan(Member self, List<Member> members, List<Member> witnesses, boolean allowed) {
     public FoundingPlan {
         members = List.copyOf(members);
+        witnesses = List.copyOf(witnesses);
     }
 
     /** @throws StartException if {@code --initial-cluster} does not list this member with its peer URLs */
@@ -41,7 +44,7 @@ public record FoundingPlan(Member self, List<Member> members, boolean allowed) {
                     + String.join(",", self.peerUrls()) + ") and in --initial-advertise-peer-urls ("
                     + String.join(",", advertised) + ")");
         }
-        return new FoundingPlan(self, members, config.foundsCluster());
+        return new FoundingPlan(self, members, List.of(), config.foundsCluster());
     }
 
     /** Two plans have the same ID only if they have the same peer URLs and the same token. */
@@ -51,6 +54,24 @@ public record FoundingPlan(Member self, List<Member> members, boolean allowed) {
 
     /** Returns this plan for a member that must not found a cluster. */
     FoundingPlan forbidden() {
-        return new FoundingPlan(self, members, false);
+        return new FoundingPlan(self, members, witnesses, false);
+    }
+
+    /** The listed members, and those of these others that are not listed. */
+    List<Member> union(List<Member> others) {
+        Stream<Member> unlisted =
+                others.stream().filter(other -> members.stream().noneMatch(listed -> listed.hasAnyOf(other.peerUrls())));
+        return Stream.concat(members.stream(), unlisted).toList();
+    }
+
+    /**
+     * Returns this plan for a member whose earlier processes have reported to these members that it is empty. They may
+     * have founded a cluster on that answer. If the present list is a majority of all, one of its members would know.
+     * Otherwise they must answer themselves.
+     */
+    FoundingPlan after(List<Member> earlier) {
+        List<Member> all = union(earlier);
+        boolean isMajority = members.size() > all.size() / 2;
+        return isMajority ? this : new FoundingPlan(self, members, all.subList(members.size(), all.size()), allowed);
     }
 }

@@ -28,6 +28,7 @@ import dev.cairn.member.repair.SupervisorState.Request;
 import dev.cairn.member.repair.SupervisorState.Seeking;
 import dev.cairn.member.repair.SupervisorState.SettingAside;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -44,16 +45,20 @@ import org.jspecify.annotations.Nullable;
  *           Surveyed ENTER, Replaced   the directory has no files     Closed; it then joins
  *           Surveyed ENTER, Replaced                                  SettingAside; the files are never deleted
  *           Surveyed WAIT   the lists have differed for 30 s          Ended
+ *           Surveyed WAIT   no peer has run for 11 minutes            Ended
  *           Surveyed ASK, Surveyed WAIT, Refused, Rejected            Seeking
  *           Identified      the cluster has a member at its URLs      Asking, for the repair of that member
  *           VolumeChanged                                             Closed
  * </pre>
  *
- * Members whose lists differ can found nothing, and a process cannot learn a new list. So it exits, and its next start
- * reads the flags again.
+ * A process cannot learn a new list. So it exits if its list may be out of date, and its next start reads the flags
+ * again.
  */
 final class JoinMachine {
     private static final long DISAGREEMENT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** The kubelet restarts a container without a delay if it has run for ten minutes. Peers then stay in reach. */
+    private static final long ALONE_NANOS = TimeUnit.MINUTES.toNanos(11);
 
     private JoinMachine() {}
 
@@ -84,22 +89,27 @@ final class JoinMachine {
             case ENTER -> enter(state, outcome.identity(), outcome.members());
             case ASK ->
                 to(
-                        state.disagreeingSince(null),
+                        after(state, outcome, nowNanos),
                         new AskToJoin(
                                 new RepairRecord(Step.NONE, RepairReason.NONE, outcome.identity(), outcome.members())));
-            case WAIT -> postpone(state, outcome.refusal(), nowNanos);
+            case WAIT -> postpone(after(state, outcome, nowNanos), outcome.refusal(), nowNanos);
         };
     }
 
+    /** The state after this survey, with the times for which its findings have lasted. */
+    private static Seeking after(Seeking state, Survey.Outcome outcome, long nowNanos) {
+        Long disagreementNanos = outcome.refusal().obstacle() == Obstacle.LISTS_DIFFER
+                ? Objects.requireNonNullElse(state.disagreementNanos(), nowNanos)
+                : null;
+        long aloneNanos = outcome.peerRuns() ? nowNanos : state.aloneNanos();
+        return new Seeking(state.wasRemoved(), state.isBlank(), state.directoryIds(), aloneNanos, disagreementNanos);
+    }
+
     private static Transition postpone(Seeking state, Refusal refusal, long nowNanos) {
-        if (refusal.obstacle() != Obstacle.LISTS_DIFFER) {
-            return to(state.disagreeingSince(null), new Wait(refusal));
-        }
-        Long sinceNanos = state.disagreementNanos();
-        if (sinceNanos != null && nowNanos - sinceNanos >= DISAGREEMENT_NANOS) {
-            return to(new Ended(null), new RefuseStart(refusal));
-        }
-        return to(sinceNanos == null ? state.disagreeingSince(nowNanos) : state, new Wait(refusal));
+        Long disagreementNanos = state.disagreementNanos();
+        boolean exits = nowNanos - state.aloneNanos() >= ALONE_NANOS
+                || (disagreementNanos != null && nowNanos - disagreementNanos >= DISAGREEMENT_NANOS);
+        return exits ? to(new Ended(null), new RefuseStart(refusal)) : to(state, new Wait(refusal));
     }
 
     private static Transition enter(Seeking state, MemberIdentity identity, List<Member> members) {

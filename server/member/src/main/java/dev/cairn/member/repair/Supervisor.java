@@ -123,8 +123,8 @@ public final class Supervisor implements Duty {
     private final RefusalLog refusals = new RefusalLog();
     private volatile SupervisorState state = new Closed(null);
 
-    /** What the stopped member tells the peers that look for their cluster. */
-    private volatile Presence presence;
+    /** What the stopped member tells the peers that look for their cluster; null between two answers. */
+    private volatile @Nullable Presence presence;
 
     /** The current content of {@code repair.json}. */
     private RepairRecord record = RepairRecord.NONE;
@@ -149,7 +149,6 @@ public final class Supervisor implements Duty {
         this.files = files;
         this.host = host;
         machine = new SupervisorMachine(SupervisorMachine.Settings.of(config));
-        presence = stoppedPresence();
         if (config.repairEmptyDataDir() && !config.autoRepair()) {
             LOG.warn("--repair-empty-data-dir has no effect without --auto-repair");
         }
@@ -200,18 +199,18 @@ public final class Supervisor implements Duty {
         return isUnattached() ? "join" : "repair";
     }
 
+    private boolean isEmptyAndSeeking() {
+        return state instanceof Seeking seeking && !seeking.wasRemoved();
+    }
+
     private boolean isUnattached() {
         SupervisorState now = state;
         return now instanceof Seeking || now instanceof Retired;
     }
 
-    /** The answer to a {@link Survey} during a pause. */
-    public Presence presence() {
+    /** The answer to a {@link Survey} during a pause; null if the member has none yet, or is about to start. */
+    public @Nullable Presence presence() {
         return presence;
-    }
-
-    private Presence stoppedPresence() {
-        return Presence.stopped(EtcdUrl.texts(config.initialAdvertisePeerUrls()));
     }
 
     /**
@@ -302,7 +301,7 @@ public final class Supervisor implements Duty {
         if (roundNanos != null && nowNanos - roundNanos >= 0) {
             roundNanos = null;
             FoundingPlan plan = FoundingPlan.of(config);
-            survey = new Survey(seeking.wasRemoved() ? plan.forbidden() : plan, transport);
+            survey = new Survey(seeking.wasRemoved() ? plan.forbidden() : plan.after(record.members()), transport);
         }
         if (survey == null) {
             return advanceRound(transport, nowNanos);
@@ -345,8 +344,10 @@ public final class Supervisor implements Duty {
         SupervisorMachine.Transition transition = machine.step(state, event, nowNanos);
         state = transition.next();
         // Before the actions, so that a member that has decided to found never reports that it is empty.
-        boolean isEmpty = state instanceof Seeking seeking && !seeking.wasRemoved();
-        presence = isEmpty ? Presence.empty(FoundingPlan.of(config)) : stoppedPresence();
+        if (!isEmptyAndSeeking()) {
+            boolean waits = state instanceof Stopped || isUnattached();
+            presence = waits ? Presence.stopped(EtcdUrl.texts(config.initialAdvertisePeerUrls())) : null;
+        }
         for (SupervisorAction action : transition.actions()) {
             perform(action, nowNanos);
         }
@@ -416,7 +417,15 @@ public final class Supervisor implements Duty {
                 LOG.info(config.autoJoin() ? "join: opening the files" : "repair: opening the files");
                 onStop();
             }
-            case ASK, SURVEY -> roundNanos = nowNanos;
+            case ASK -> roundNanos = nowNanos;
+            case SURVEY -> {
+                FoundingPlan plan = FoundingPlan.of(config);
+                if (isEmptyAndSeeking()) {
+                    save(new RepairRecord(record.step(), record.reason(), record.identity(), plan.union(record.members())));
+                    presence = Presence.empty(plan);
+                }
+                roundNanos = nowNanos;
+            }
             case RECORD_REMOVAL -> save(record.at(Step.REMOVED));
             case REFUSE_FORCED_START ->
                 throw new StartException("--force-new-cluster is refused: a repair has replaced this member, and its"

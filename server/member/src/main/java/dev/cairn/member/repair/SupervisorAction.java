@@ -19,7 +19,10 @@ sealed interface SupervisorAction {
         UNLOCK,
         /** Begins a round of requests ({@link Repair}) at once. */
         ASK,
-        /** Begins a {@link Survey} at once. Fails the start if the flags do not list this member. */
+        /**
+         * Records the listed peers, answers their surveys from then on, and begins a {@link Survey} at once. Fails the
+         * start if the flags do not list this member.
+         */
         SURVEY,
         /** Records durably that the member ID is removed. */
         RECORD_REMOVAL,

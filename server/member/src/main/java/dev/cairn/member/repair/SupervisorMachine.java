@@ -250,7 +250,7 @@ final class SupervisorMachine {
     }
 
     private Transition failed(SupervisorState state, Failed failed, long nowNanos) {
-        Transition unattached = settings.joins() ? withoutCluster(state, failed) : null;
+        Transition unattached = settings.joins() ? withoutCluster(state, failed, nowNanos) : null;
         if (unattached != null) {
             return unattached;
         }
@@ -274,7 +274,7 @@ final class SupervisorMachine {
     }
 
     /** Implements the rows of {@code --auto-join}. Returns null if the member may still belong to a cluster. */
-    private static @Nullable Transition withoutCluster(SupervisorState state, Failed failed) {
+    private static @Nullable Transition withoutCluster(SupervisorState state, Failed failed, long nowNanos) {
         Directory directory = failed.directory();
         boolean isRemoved = failed.fault() == Fault.REMOVED && !hasAsked(directory);
         if (isRemoved && (state instanceof Serving || state instanceof Damaged)) {
@@ -286,7 +286,8 @@ final class SupervisorMachine {
         if (!directory.blank() && directory.unfit() != null) {
             return to(new Ended(failed.failure()), new GiveUp(directory.unfit()));
         }
-        return to(new Seeking(isRemoved, directory.blank(), directory.directoryIds(), null), Do.STOP, Do.SURVEY);
+        Seeking seeking = new Seeking(isRemoved, directory.blank(), directory.directoryIds(), nowNanos, null);
+        return to(seeking, Do.STOP, Do.SURVEY);
     }
 
     /** Implements the table "Causes" in the class comment. Returns null if there is no cause for a repair. */

@@ -69,17 +69,15 @@ sealed interface SupervisorState {
      * @param wasRemoved whether the files in place are those of a removed member, which never founds a cluster
      * @param isBlank whether the directory has no files at all
      * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
+     * @param aloneNanos since when no survey has found a peer that runs a cluster
      * @param disagreementNanos since when every survey has found a peer with another list; null if the last has not
      */
     record Seeking(
             boolean wasRemoved,
             boolean isBlank,
             String directoryIds,
-            @Nullable Long disagreementNanos) implements SupervisorState {
-        Seeking disagreeingSince(@Nullable Long nanos) {
-            return new Seeking(wasRemoved, isBlank, directoryIds, nanos);
-        }
-    }
+            long aloneNanos,
+            @Nullable Long disagreementNanos) implements SupervisorState {}
 
     /**
      * The member has {@code --auto-join}, and an operator has removed it while it served. The process stays, because a

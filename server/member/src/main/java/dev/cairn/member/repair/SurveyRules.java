@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>No second cluster.</b> A member founds only if no listed peer is silent, and a peer that has founded never
  * reports that it is empty again. So while one listed member keeps its data, nobody founds another cluster. Members
  * that found at the same time have confirmed to each other that they have the same plan, so they write the same log.
+ * A member that has answered and then restarts with a shorter list keeps asking the peers that may have founded on its
+ * answer ({@link FoundingPlan#after}).
  *
  * <p><b>No forgotten vote.</b> An ID is <i>unused</i> if every member of the cluster has answered, and none has seen it
  * publish or knows a directory for it. A member stores a peer's directory ID before it counts that peer's vote or
@@ -110,10 +112,13 @@ final class SurveyRules {
                     .filter(Objects::nonNull)
                     .findFirst()
                     .map(other -> Obstacle.ANSWERED_BY_OTHER.with(label, String.join(",", other.peerUrls())))
-                    .orElse(Obstacle.PEER_IS_SILENT.with(label));
+                    .orElse((plan.witnesses().contains(peer) ? Obstacle.WITNESS_IS_SILENT : Obstacle.PEER_IS_SILENT).with(label));
         }
         if (answer.kind() != Kind.EMPTY) {
             return Obstacle.PEER_HAS_DATA.with(label);
+        }
+        if (plan.witnesses().contains(peer)) {
+            return null;
         }
         if (answer.clusterId() == 0) {
             return Obstacle.PEER_FOUNDS_NO_CLUSTER.with(label);
@@ -151,7 +156,11 @@ final class SurveyRules {
 
     /** The listed members and those that these peers have reported, except for this member. */
     private Stream<Member> peers(List<Presence> reporters) {
-        return Stream.concat(plan.members().stream(), reporters.stream().flatMap(peer -> peer.members().stream()))
+        // Witnesses are asked for a cluster. Once one is found, its own members tell what they know.
+        Stream<Member> others = reporters.isEmpty()
+                ? plan.witnesses().stream()
+                : reporters.stream().flatMap(peer -> peer.members().stream());
+        return Stream.concat(plan.members().stream(), others)
                 .filter(member -> !member.hasAnyOf(plan.self().peerUrls()));
     }
 

@@ -71,7 +71,7 @@ class SupervisorMachineTest {
             states.add(new Asking(new Request(request.record(), request.directoryIds(), 2), null, 0, 0L, true));
             states.add(new Removed(request));
         }
-        states.addAll(List.of(new Seeking(false, true, "", null), new Seeking(true, false, IDS, 0L)));
+        states.addAll(List.of(new Seeking(false, true, "", 0, null), new Seeking(true, false, IDS, 0, 0L)));
         states.addAll(List.of(new Retired(), new SettingAside(), new Ended(null)));
         return states;
     }
@@ -188,14 +188,18 @@ class SupervisorMachineTest {
     }
 
     @Test
-    void shouldExitOnlyIfTheListsHaveDifferedInEverySurvey() {
-        Seeking disagreeing = new Seeking(false, true, "", 0L);
+    void shouldExitOnlyIfItsListMayBeOutOfDate() {
+        Seeking disagreeing = new Seeking(false, true, "", 0, 0L);
         Surveyed differ = surveyed(Verdict.WAIT, Obstacle.LISTS_DIFFER);
         assertThat(stepJoining(disagreeing, differ).next()).isInstanceOf(Ended.class);
 
         SupervisorState interrupted = stepJoining(disagreeing, surveyed(Verdict.WAIT, Obstacle.PEER_IS_SILENT))
                 .next();
-        assertThat(stepJoining(interrupted, differ).next()).isEqualTo(new Seeking(false, true, "", LATE));
+        assertThat(stepJoining(interrupted, differ).next()).isEqualTo(new Seeking(false, true, "", 0, LATE));
+
+        Seeking alone = new Seeking(false, true, "", LATE - TimeUnit.MINUTES.toNanos(11), null);
+        assertThat(stepJoining(alone, surveyed(Verdict.WAIT, Obstacle.PEER_IS_SILENT)).next())
+                .isInstanceOf(Ended.class);
     }
 
     @ParameterizedTest

@@ -86,6 +86,19 @@ class SurveyTest {
     }
 
     @Test
+    void shouldAskThePeersOfAnEarlierListUnlessTheNewOneIsTheirMajority() throws Exception {
+        FoundingPlan shrunk = plan(1, 1).after(plan(1, 3).members());
+        answer(2, Presence.empty(plan(2, 3)));
+        assertWaits(shrunk, Obstacle.WITNESS_IS_SILENT);
+        runs(3, FakeCluster.ID, List.of(member(3)), "", true);
+        assertThat(survey(shrunk).verdict()).isEqualTo(Verdict.ASK);
+
+        answer(3, Presence.empty(plan(3, 3)));
+        assertThat(survey(shrunk).members()).containsExactly(shrunk.self());
+        assertThat(survey(plan(1, 3).after(plan(1, 5).members())).verdict()).isEqualTo(Verdict.FOUND);
+    }
+
+    @Test
     void shouldAskOnlyTheOneClusterThatHasALeader() throws Exception {
         runs(2, FakeCluster.ID, List.of(member(2)), "", false);
         assertWaits(plan(1, 3), Obstacle.CLUSTER_WITHOUT_LEADER);
