@@ -23,6 +23,7 @@ import io.grpc.stub.MetadataUtils;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -65,6 +66,12 @@ final class ClusterConnection {
 
     @Option(names = "--password", description = "Password of the user.")
     private String password = variable("PASSWORD");
+
+    @Option(
+            names = "--password-file",
+            paramLabel = "FILE",
+            description = "File with the password of the user. Takes precedence over --password.")
+    private String passwordFile = "";
 
     @Option(
             names = "--command-timeout",
@@ -177,6 +184,9 @@ final class ClusterConnection {
     }
 
     private AuthenticateRequest login() throws CommandException {
+        if (!passwordFile.isEmpty()) {
+            password = readPassword();
+        }
         int colon = user.indexOf(':');
         if (password.isEmpty() && colon >= 0) {
             return AuthenticateRequest.newBuilder()
@@ -196,6 +206,20 @@ final class ClusterConnection {
                 .setName(user)
                 .setPassword(password)
                 .build();
+    }
+
+    /** A final line end is not part of the password. */
+    private String readPassword() throws CommandException {
+        String text;
+        try {
+            text = Files.readString(Path.of(passwordFile)).replaceFirst("\\r?\\n\\z", "");
+        } catch (IOException e) {
+            throw new CommandException("cannot read --password-file: " + Main.reason(e), CommandException.FAILURE);
+        }
+        if (text.isEmpty()) {
+            throw new CommandException("--password-file " + passwordFile + " is empty", CommandException.FAILURE);
+        }
+        return text;
     }
 
     EtcdUrl url(String endpoint) throws ConfigException {
@@ -248,7 +272,12 @@ final class ClusterConnection {
         return builder.sslContext(tls().forRpc()).build();
     }
 
-    DialTls tls() throws IOException {
+    EarlyDiagnosisRequest earlyRequest(String endpoint) throws IOException, ConfigException {
+        EtcdUrl url = url(endpoint);
+        return new EarlyDiagnosisRequest(url, url.tls() ? tls() : null, limit());
+    }
+
+    private DialTls tls() throws IOException {
         return DialTls.builder()
                 .identity(TlsPath.of("cert", certificate), TlsPath.of("key", key))
                 .authorities(TlsPath.of("cacert", authorities))

@@ -6,7 +6,6 @@ import dev.cairn.admin.diagnosis.FindingKind;
 import dev.cairn.admin.diagnosis.Texts;
 import dev.cairn.admin.diagnosis.Views;
 import dev.cairn.config.ConfigException;
-import dev.cairn.config.EtcdUrl;
 import dev.cairn.crypto.tls.TlsFailure;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.Diagnosis;
@@ -145,8 +144,7 @@ final class DiagnosisQuery {
 
     /** Asks beside the call if that gets no connection, so that a frozen member does not cost the time twice. */
     private Future<Optional<Diagnosis>> askEarly(String endpoint) throws IOException, ConfigException {
-        EtcdUrl url = cluster.url(endpoint);
-        var request = new EarlyDiagnosisRequest(url, url.tls() ? cluster.tls() : null, cluster.limit());
+        EarlyDiagnosisRequest request = cluster.earlyRequest(endpoint);
         ManagedChannel channel = Objects.requireNonNull(channels.get(endpoint));
         return earlyRequests.submit(() -> {
             Thread.sleep(CONNECT_WAIT.toMillis());

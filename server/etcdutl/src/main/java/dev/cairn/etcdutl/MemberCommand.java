@@ -1,16 +1,21 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
+import dev.cairn.dns.UnknownNameException;
 import dev.cairn.etcdutl.member.Endpoints;
+import dev.cairn.etcdutl.member.KeptMembers;
 import dev.cairn.etcdutl.member.LocalFiles;
 import dev.cairn.etcdutl.member.MemberRestore;
 import dev.cairn.etcdutl.member.MemberSelector;
 import dev.cairn.etcdutl.member.MemberSettings;
+import dev.cairn.etcdutl.member.MemberTrim;
 import dev.cairn.etcdutl.member.MembershipSteps;
-import dev.cairn.proto.etcdserverpb.ClusterGrpc;
+import dev.cairn.proto.cairnpb.Diagnosis;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.stub.AbstractStub;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -27,7 +32,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "member",
         description = {
-            "Replaces or restores a member of Cairn or etcd, in steps that can be repeated.",
+            "Removes, replaces or restores members of Cairn or etcd, in steps that can be repeated.",
             "The member is the one that the server's ETCD_ variables or --config-file describe."
         },
         mixinStandardHelpOptions = true,
@@ -47,6 +52,27 @@ final class MemberCommand implements Runnable {
             throws Exception {
         // An argument that names no member may be mistyped, so it is an error.
         cluster.steps(err()).remove(member.selector(), /* mustExist= */ member.other != null, force, out());
+    }
+
+    @Command(
+            name = "trim",
+            description = {
+                "Removes every member that is not in a list, one at a time, even if it still serves.",
+                "Removes a voter only while all listed members serve. Succeeds if there is nothing to remove."
+            },
+            mixinStandardHelpOptions = true)
+    void trim(
+            @Option(
+                            names = "--keep",
+                            required = true,
+                            paramLabel = "MEMBERS",
+                            description = "The members that stay, as comma-separated name=URL pairs.")
+                    String keep,
+            @Option(names = "--if-running", description = "Also succeeds if no cluster serves at the endpoints.")
+                    boolean ifRunning,
+            @Mixin RunningCluster cluster)
+            throws Exception {
+        new MemberTrim(KeptMembers.parse(keep), cluster, cluster.patience.limit(), out(), err()).run(ifRunning);
     }
 
     @Command(
@@ -131,17 +157,27 @@ final class MemberCommand implements Runnable {
         }
     }
 
+    /** The option of the steps that wait for other members. */
+    static final class Patience {
+        // Kubernetes waits up to five minutes before it starts a pod again.
+        @Option(names = "--wait", paramLabel = "DURATION", description = "How long to keep trying (default: 10m).")
+        private String limit = "10m";
+
+        Duration limit() throws ConfigException {
+            return GoSyntax.duration(limit);
+        }
+    }
+
     /** The options of the steps that call a cluster. */
     static final class RunningCluster implements Endpoints {
         @Mixin
         private ClusterConnection connection = new ClusterConnection(Duration.ofSeconds(7));
 
-        // Kubernetes waits up to five minutes before it starts a pod again.
-        @Option(names = "--wait", paramLabel = "DURATION", description = "How long to keep trying (default: 10m).")
-        private String limit = "10m";
+        @Mixin
+        private Patience patience = new Patience();
 
         MembershipSteps steps(PrintWriter err) throws ConfigException {
-            return new MembershipSteps(this, GoSyntax.duration(limit), err);
+            return new MembershipSteps(this, patience.limit(), err);
         }
 
         @Override
@@ -150,15 +186,30 @@ final class MemberCommand implements Runnable {
         }
 
         @Override
-        public <R> R call(String endpoint, Function<ClusterGrpc.ClusterBlockingStub, R> request) throws IOException {
+        public <S extends AbstractStub<S>, R> R call(
+                String endpoint, Function<ManagedChannel, S> service, Function<S, R> request) throws IOException {
             try {
                 ManagedChannel channel = connection.open(endpoint);
                 try {
-                    return connection.call(channel, ClusterGrpc::newBlockingStub, request);
+                    return connection.call(channel, service, request);
                 } finally {
                     channel.shutdownNow();
                 }
             } catch (ConfigException | CommandException e) {
+                throw new IOException(e.getMessage(), e);
+            }
+        }
+
+        @Override
+        public EtcdUrl url(String endpoint) throws ConfigException {
+            return connection.url(endpoint);
+        }
+
+        @Override
+        public Diagnosis diagnose(String endpoint) throws IOException, UnknownNameException {
+            try {
+                return connection.earlyRequest(endpoint).send();
+            } catch (ConfigException e) {
                 throw new IOException(e.getMessage(), e);
             }
         }

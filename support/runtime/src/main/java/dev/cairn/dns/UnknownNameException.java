@@ -11,6 +11,11 @@ public final class UnknownNameException extends Exception {
         this.reason = reason;
     }
 
+    /** Whether the name is known not to exist. Otherwise the name servers have failed. */
+    public boolean isAbsent() {
+        return reason.equals(NameRecords.NO_SUCH_HOST);
+    }
+
     /** The message without the name. */
     String reason() {
         return reason;

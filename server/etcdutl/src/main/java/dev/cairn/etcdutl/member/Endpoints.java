@@ -1,7 +1,13 @@
 package dev.cairn.etcdutl.member;
 
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.dns.UnknownNameException;
+import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.stub.AbstractStub;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
@@ -12,7 +18,19 @@ public interface Endpoints {
     List<String> all();
 
     /** Makes one call with a time limit. A failed call throws {@link io.grpc.StatusRuntimeException}. */
-    <R> R call(String endpoint, Function<ClusterGrpc.ClusterBlockingStub, R> request) throws IOException;
+    <S extends AbstractStub<S>, R> R call(String endpoint, Function<ManagedChannel, S> service, Function<S, R> request)
+            throws IOException;
+
+    /** Makes one call to the service for membership. */
+    default <R> R call(String endpoint, Function<ClusterGrpc.ClusterBlockingStub, R> request) throws IOException {
+        return call(endpoint, ClusterGrpc::newBlockingStub, request);
+    }
+
+    /** Adds the scheme if the endpoint has none. */
+    EtcdUrl url(String endpoint) throws ConfigException;
+
+    /** Asks for the diagnosis, which a member of Cairn gives even before it serves clients. */
+    Diagnosis diagnose(String endpoint) throws IOException, UnknownNameException;
 
     /** The text for the user about a failed call. */
     String reason(Status status);

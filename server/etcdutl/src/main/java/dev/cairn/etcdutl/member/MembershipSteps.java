@@ -36,7 +36,7 @@ public final class MembershipSteps {
     /** @param err gets the reasons for waiting */
     public MembershipSteps(Endpoints endpoints, Duration limit, PrintWriter err) {
         this.endpoints = endpoints;
-        this.retries = new Retries(endpoints, limit, err);
+        this.retries = new Retries(endpoints, new Waiting(limit, err));
         this.err = err;
     }
 
@@ -225,7 +225,7 @@ public final class MembershipSteps {
     }
 
     /** A Unix socket may be on another machine, so it counts only if the member has no other URL. */
-    private static List<String> clientUrls(Member member) {
+    static List<String> clientUrls(Member member) {
         List<String> urls = member.getClientURLsList().stream()
                 .filter(url -> url.startsWith("http"))
                 .toList();
@@ -248,7 +248,7 @@ public final class MembershipSteps {
         }
     }
 
-    private static List<Member> voters(List<Member> members) {
+    static List<Member> voters(List<Member> members) {
         return members.stream().filter(member -> !member.getIsLearner()).toList();
     }
 

@@ -4,21 +4,14 @@ import dev.cairn.proto.EtcdError;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 /**
- * Repeats attempts on one endpoint after the other while they fail for a reason that can pass. All attempts of a
- * command share one time limit, and each reason is printed once. Confined to the main thread.
+ * Repeats attempts on one endpoint after the other while they fail for a reason that can pass. Confined to the main thread.
  */
 final class Retries {
-    private static final long PAUSE_MILLIS = 300;
-
     /** etcd gives the code UNKNOWN to overload, to too few started members and to failed forwarding. */
     private static final Set<Status.Code> PASSING_CODES =
             Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.CANCELLED, Status.Code.UNKNOWN);
@@ -35,10 +28,7 @@ final class Retries {
             EtcdError.MEMBER_NOT_LEARNER);
 
     private final Endpoints endpoints;
-    private final Duration limit;
-    private final PrintWriter err;
-    private final long startNanos = System.nanoTime();
-    private final Set<String> printed = new HashSet<>();
+    private final Waiting waiting;
     private String lastSuccessful = "";
 
     @FunctionalInterface
@@ -46,10 +36,14 @@ final class Retries {
         R at(String endpoint) throws IOException;
     }
 
-    Retries(Endpoints endpoints, Duration limit, PrintWriter err) {
+    @FunctionalInterface
+    interface Step<R> {
+        R take() throws IOException, InterruptedException;
+    }
+
+    Retries(Endpoints endpoints, Waiting waiting) {
         this.endpoints = endpoints;
-        this.limit = limit;
-        this.err = err;
+        this.waiting = waiting;
     }
 
     /** What an attempt throws in order to be repeated. */
@@ -79,25 +73,30 @@ final class Retries {
                     failures.add(endpoint + ": " + reason(e.getStatus()));
                 }
             }
-            if (System.nanoTime() - startNanos >= limit.toNanos()) {
-                throw new IOException(
-                        "the time of --wait is up; it is safe to repeat the command: " + String.join("; ", failures));
-            }
-            for (String failure : failures) {
-                if (printed.add(failure)) {
-                    err.println("Waiting: " + failure);
-                }
-            }
-            TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS * candidates.size());
+            waiting.pause(failures);
         }
     }
 
-    private static boolean canPass(Status status) {
+    /** Repeats a step that chooses its endpoints itself. Takes it at least once, even if the time is up. */
+    <R> R repeat(Step<R> step) throws IOException, InterruptedException {
+        while (true) {
+            try {
+                return step.take();
+            } catch (StatusRuntimeException e) {
+                if (!canPass(e.getStatus())) {
+                    throw e;
+                }
+                waiting.pause(List.of(reason(e.getStatus())));
+            }
+        }
+    }
+
+    static boolean canPass(Status status) {
         return PASSING_CODES.contains(status.getCode())
                 || PASSING_ERRORS.stream().anyMatch(error -> is(status, error));
     }
 
-    private String reason(Status status) {
+    String reason(Status status) {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED || is(status, EtcdError.TIMEOUT)) {
             return "no response in time; the member may be down or lack a quorum";
         }

@@ -1,0 +1,219 @@
+package dev.cairn.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.Ports;
+import dev.cairn.testing.tls.Authority;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: {@code etcdutl member trim} shrinks a cluster without losing its quorum or a write, refuses a wrong list, and
+ * does not fail if there is nothing to remove. Some members are etcd's, which start faster.
+ */
+@Tag("cluster")
+@Timeout(600)
+class MemberTrimTest {
+    @TempDir
+    Path directory;
+
+    /** Without the strict check, only the command's own order of removals protects the quorum. */
+    @Test
+    void shouldShrinkFromFiveToThreeToOneWhileAClientWrites() throws Exception {
+        List<String> flags = List.of("--strict-reconfig-check=false");
+        try (Group group =
+                Group.found(directory, flags, Group.ours(), Group.ours(), Group.real(), Group.real(), Group.ours())) {
+            String learner = "http://127.0.0.1:" + Ports.next();
+            group.changeUntilDone("member", "add", "m5", "--learner", "--peer-urls=" + learner);
+            group.makeLeader(4);
+            Client client = group.client(0);
+            AtomicBoolean writing = new AtomicBoolean(true);
+            AtomicInteger written = new AtomicInteger();
+            FutureTask<Integer> writer = new FutureTask<>(() -> {
+                while (writing.get()) {
+                    client.put("key/" + written.get(), "value", 0);
+                    written.incrementAndGet();
+                    TimeUnit.MILLISECONDS.sleep(20);
+                }
+                return written.get();
+            });
+            new Thread(writer, "writer").start();
+            try {
+                assertThat(trim(keep(group, 3), endpoints(group, 4)).success())
+                        .containsSubsequence(learner, "Moved the leadership", "(m0, ", "Removed", "Removed");
+                assertThat(names(group)).containsExactly("m0", "m1", "m2");
+                assertThat(trim(keep(group, 3), endpoints(group, 4, 0)).success())
+                        .startsWith("Nothing to remove");
+
+                group.makeLeader(1);
+                group.member(2).kill();
+                assertThat(trim(keep(group, 1), endpoints(group, 2, 1)).success())
+                        .containsSubsequence("Moved the leadership", "(m2, ", "(m1, ");
+                assertThat(names(group)).containsExactly("m0");
+                int before = written.get();
+                await().atMost(Group.LIMIT).until(() -> written.get() > before);
+            } finally {
+                writing.set(false);
+            }
+            int acknowledged = writer.get();
+            assertThat(group.values(0, "key/")).hasSize(acknowledged);
+        }
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldRemoveNothingUnlessAllThatStayServe() throws IOException {
+        try (Group group =
+                Group.found(directory, List.of("--bcrypt-cost=4"), Group.ours(), Group.real(), Group.real())) {
+            String at = endpoints(group, 0) + " --wait=0s";
+            String larger = keep(group, 3) + ",m3=http://127.0.0.1:1";
+            assertThat(trim(larger, at).success()).startsWith("Nothing to remove");
+            assertRefused(trim("--keep=m0=http://127.0.0.1:1", at), "the peer URL of none of the members");
+            assertRefused(trim(keep(group, 2) + ",m2=http://127.0.0.1:1", at), "but another peer URL");
+            assertRefused(trim(keep(group, 2) + ",m9=http://127.0.0.1:1", at), "m9 is to stay, but is not a member");
+
+            // The user is ignored while authentication is off.
+            String root = at + " --user=root --password-file=" + Files.writeString(directory.resolve("pw"), "secret");
+            group.makeLeader(0);
+            group.member(1).kill();
+            assertRefused(trim(keep(group, 2), root), "is to stay, but does not serve");
+            group.member(2).kill();
+            assertThat(trim(keep(group, 3), at).success()).contains("without a quorum");
+
+            group.start(1);
+            group.makeLeader(0);
+            for (String command : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
+                group.ctl(0, command.split(" ")).success();
+            }
+            // Without a quorum nobody can log in.
+            group.member(1).kill();
+            assertThat(trim(keep(group, 3), root + " --if-running").success()).contains("no cluster serves");
+
+            // A member that starts without a quorum does not even list the members.
+            ServerProcess alone = group.member(0);
+            alone.kill();
+            alone.startInBackground(Group.LIMIT.multipliedBy(3));
+            alone.await(
+                    "its diagnosis",
+                    Group.LIMIT,
+                    () -> Command.etcdutl("doctor", endpoints(group, 0)).out().contains("serves no clients yet"));
+            assertThat(trim(keep(group, 3), root + " --if-running").success()).contains("no cluster serves");
+            assertRefused(trim(keep(group, 1), root + " --if-running"), "the time of --wait is up");
+        }
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldTellAnAbsentClusterFromASilentOne() throws IOException {
+        String keep = "--keep=m0=http://127.0.0.1:1";
+        String closed = "--wait=0s --endpoints=127.0.0.1:" + Ports.next();
+        assertRefused(trim(keep, closed), "refused");
+        assertThat(trim(keep, closed + " --if-running").success()).contains("no cluster serves");
+        assertThat(trim(keep, "--if-running --endpoints=absent.invalid:2379 --cacert=missing")
+                        .success())
+                .contains("the name of no endpoint exists");
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            assertRefused(
+                    trim(keep, closed + ",127.0.0.1:" + silent.getLocalPort() + " --if-running"),
+                    "no response in time");
+        }
+    }
+
+    @Test
+    void shouldLogInOverTlsWithThePasswordOfAFile() throws IOException {
+        Authority authority = new Authority();
+        Path ca = directory.resolve("ca.crt");
+        Path certificate = directory.resolve("server.crt");
+        Path key = directory.resolve("server.key");
+        authority.write(ca);
+        Authority.write(authority.server("EC", "127.0.0.1"), certificate, key);
+        try (ServerProcess server =
+                ServerProcess.prepare(Group.ours(), directory).reserve()) {
+            String url = "https://" + server.target();
+            server.withFlags(
+                            "--bcrypt-cost=4",
+                            "--listen-client-urls=" + url,
+                            "--advertise-client-urls=" + url,
+                            "--cert-file=" + certificate,
+                            "--key-file=" + key)
+                    .start();
+            for (String command : List.of(
+                    "member add joining --learner --peer-urls=http://127.0.0.1:" + Ports.next(),
+                    "user add root:secret",
+                    "user grant-role root root",
+                    "auth enable")) {
+                Command.run(Command.etcdctl(server, (command + " --cacert=" + ca).split(" ")), Group.LIMIT)
+                        .success();
+            }
+            Path file = directory.resolve("password");
+            String keep = "--keep=default=" + server.peerUrl();
+            String root = "--endpoints=" + url + " --cacert=" + ca + " --user=root --password-file=" + file;
+
+            assertRefused(trim(keep, root), "cannot read --password-file");
+            Files.writeString(file, "wrong\n");
+            assertRefused(trim(keep, root), "authentication failed");
+            Files.writeString(file, "secret\n");
+            assertThat(trim(keep, root).success()).startsWith("Removed member");
+            assertThat(Command.etcdutl(("quota list " + root).split(" ")).exit())
+                    .isZero();
+        }
+    }
+
+    private static String keep(Group group, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> "m" + i + "=" + group.member(i).peerUrl())
+                .collect(Collectors.joining(",", "--keep=", ""));
+    }
+
+    private static String endpoints(Group group, int... members) {
+        return IntStream.of(members)
+                .mapToObj(i -> group.member(i).clientUrl())
+                .collect(Collectors.joining(",", "--endpoints=", ""));
+    }
+
+    private static List<String> names(Group group) {
+        return group.ctlUntilDone(0, "member", "list")
+                .lines()
+                .map(line -> line.split(", ", -1)[2])
+                .sorted()
+                .toList();
+    }
+
+    private static void assertRefused(Command.Result result, String reason) {
+        assertThat(result.err()).as("%s", result).contains(reason);
+        assertThat(result.exit()).isOne();
+        assertThat(result.out()).isEmpty();
+    }
+
+    /** The command looks names up in an empty file, so that it asks no name server. */
+    private Command.Result trim(String keep, String flags) throws IOException {
+        Path hosts = Files.writeString(directory.resolve("hosts"), "");
+        List<String> command = new ArrayList<>(
+                List.of(Programs.ours().resolveSibling("etcdutl").toString(), "member", "trim", keep));
+        command.addAll(List.of(flags.split(" ")));
+        return Command.start(command, Map.of("CAIRN_JAVA_OPTS", "-Djdk.net.hosts.file=" + hosts), directory)
+                .input("")
+                .await(Group.LIMIT.multipliedBy(2));
+    }
+}

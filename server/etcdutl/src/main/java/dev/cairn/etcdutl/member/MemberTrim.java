@@ -1,0 +1,188 @@
+package dev.cairn.etcdutl.member;
+
+import static dev.cairn.etcdutl.member.MemberSelector.describe;
+
+import dev.cairn.config.ConfigException;
+import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import dev.cairn.proto.etcdserverpb.Member;
+import dev.cairn.proto.etcdserverpb.MemberListRequest;
+import dev.cairn.proto.etcdserverpb.MemberListResponse;
+import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
+import dev.cairn.proto.etcdserverpb.MoveLeaderRequest;
+import dev.cairn.proto.etcdserverpb.ResponseHeader;
+import dev.cairn.proto.etcdserverpb.StatusRequest;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Shrinks a cluster to the {@link KeptMembers}. Each step lists the members, finds out which of them serve, and removes
+ * one. No decision outlives its step, so the command can be interrupted anywhere, and it sees the members that join or
+ * are repaired meanwhile. Used once, by the main thread.
+ */
+public final class MemberTrim {
+    private final KeptMembers kept;
+    private final Endpoints endpoints;
+    private final Waiting waiting;
+    private final Retries retries;
+    private final PrintWriter out;
+    private final Set<String> removedPeerUrls = new HashSet<>();
+
+    /** The client URL of the member that took the last removal. All of the user's endpoints may have been removed. */
+    private Optional<String> staying = Optional.empty();
+
+    /** @param err gets the reasons for waiting */
+    public MemberTrim(KeptMembers kept, Endpoints endpoints, Duration limit, PrintWriter out, PrintWriter err) {
+        this.kept = kept;
+        this.endpoints = endpoints;
+        this.waiting = new Waiting(limit, err);
+        this.retries = new Retries(endpoints, waiting);
+        this.out = out;
+    }
+
+    /** @param ifRunning whether it is a success that no cluster serves */
+    public void run(boolean ifRunning) throws ConfigException, IOException, InterruptedException {
+        // Before the first installation, the files with the password and the certificates may be missing too.
+        if (ifRunning && IdleEndpoints.haveNoNames(endpoints)) {
+            out.println("Nothing to remove: the name of no endpoint exists.");
+            return;
+        }
+        boolean done = false;
+        while (!done) {
+            done = retries.repeat(() -> step(ifRunning && staying.isEmpty()));
+        }
+    }
+
+    /** Returns whether nothing is left to do. */
+    private boolean step(boolean mayBeIdle) throws IOException, InterruptedException {
+        List<String> failures = new ArrayList<>();
+        List<Member> unconfirmed = new ArrayList<>();
+        for (String endpoint : Stream.concat(staying.stream(), endpoints.all().stream())
+                .distinct()
+                .toList()) {
+            MemberListResponse cluster;
+            try {
+                unconfirmed.addAll(list(endpoint, /* linearizable= */ false).getMembersList());
+                cluster = list(endpoint, /* linearizable= */ true);
+            } catch (StatusRuntimeException e) {
+                if (!Retries.canPass(e.getStatus())) {
+                    throw e;
+                }
+                failures.add(endpoint + ": " + retries.reason(e.getStatus()));
+                continue;
+            }
+            return trim(cluster);
+        }
+        // The caller may be about to mend the cluster, so a missing quorum alone must not stop it.
+        if (!unconfirmed.isEmpty() && kept.surplus(unconfirmed).isEmpty()) {
+            out.println("Nothing to remove, as far as the members can tell without a quorum.");
+            return true;
+        }
+        if (unconfirmed.isEmpty() && mayBeIdle && IdleEndpoints.confirm(endpoints, kept.size())) {
+            out.println("Nothing was removed, because no cluster serves at " + String.join(",", endpoints.all()) + ".");
+            return true;
+        }
+        throw Retries.notYet(String.join("; ", failures));
+    }
+
+    /** Removes one member, or returns true if there is none to remove. */
+    private boolean trim(MemberListResponse cluster) throws IOException, InterruptedException {
+        List<Member> members = cluster.getMembersList();
+        if (kept.surplus(members).isEmpty()) {
+            out.println(
+                    (staying.isEmpty() ? "Nothing to remove: the" : "The") + " members are " + describe(members) + ".");
+            return true;
+        }
+        kept.requirePlausible(members);
+        Map<Long, String> serving = findServing(cluster);
+        Member leaving = kept.next(members, serving.keySet()).orElseThrow();
+        List<String> objections = kept.objections(leaving, members, serving.keySet());
+        if (!objections.isEmpty()) {
+            throw Retries.notYet(String.join("; ", objections));
+        }
+        Member voter = MembershipSteps.voters(kept.among(members)).stream()
+                .filter(member -> serving.containsKey(member.getID()))
+                .findFirst()
+                .orElseThrow(() -> Retries.notYet("no voter that is to stay serves"));
+        if (leaving.getPeerURLsList().stream().anyMatch(removedPeerUrls::contains)) {
+            // The time limit ends the command if the member returns after every removal.
+            waiting.pause(List.of("member " + describe(leaving) + " has joined again"));
+        }
+        String url = Objects.requireNonNull(serving.get(voter.getID()));
+        staying = Optional.of(url);
+        if (!leaving.getIsLearner()) {
+            keepLeadership(members, serving, voter, url);
+        }
+        MemberRemoveRequest request =
+                MemberRemoveRequest.newBuilder().setID(leaving.getID()).build();
+        endpoints.call(url, stub -> stub.memberRemove(request));
+        removedPeerUrls.addAll(leaving.getPeerURLsList());
+        out.println("Removed member " + describe(leaving) + ".");
+        return false;
+    }
+
+    /** Moves the leadership to a voter that stays, unless such a voter leads. A removed leader costs an election. */
+    private void keepLeadership(List<Member> members, Map<Long, String> serving, Member voter, String voterUrl)
+            throws IOException {
+        long leader = endpoints
+                .call(
+                        voterUrl,
+                        MaintenanceGrpc::newBlockingStub,
+                        stub -> stub.status(StatusRequest.getDefaultInstance()))
+                .getLeader();
+        if (kept.among(members).stream().anyMatch(member -> member.getID() == leader)) {
+            return;
+        }
+        String leaderUrl = serving.get(leader);
+        if (leaderUrl == null) {
+            throw Retries.notYet("the leader must hand over, but it does not serve");
+        }
+        MoveLeaderRequest request =
+                MoveLeaderRequest.newBuilder().setTargetID(voter.getID()).build();
+        endpoints.call(leaderUrl, MaintenanceGrpc::newBlockingStub, stub -> stub.moveLeader(request));
+        out.println("Moved the leadership to member " + describe(voter) + ".");
+    }
+
+    /**
+     * For the ID of each member that serves a linearizable request, a URL at which it does. The response says whose it
+     * is, because client URLs can be shared, or be valid only in the members' network.
+     */
+    private Map<Long, String> findServing(MemberListResponse cluster) throws IOException {
+        Set<String> urls = new LinkedHashSet<>();
+        cluster.getMembersList().forEach(member -> urls.addAll(MembershipSteps.clientUrls(member)));
+        urls.addAll(endpoints.all());
+        Map<Long, String> serving = new HashMap<>();
+        for (String url : urls) {
+            try {
+                ResponseHeader header = list(url, /* linearizable= */ true).getHeader();
+                if (header.getClusterId() == cluster.getHeader().getClusterId()) {
+                    serving.putIfAbsent(header.getMemberId(), url);
+                }
+            } catch (StatusRuntimeException e) {
+                // The objections name the members that are missed.
+                continue;
+            }
+            if (serving.size() == cluster.getMembersCount()) {
+                break;
+            }
+        }
+        return serving;
+    }
+
+    private MemberListResponse list(String endpoint, boolean linearizable) throws IOException {
+        MemberListRequest request =
+                MemberListRequest.newBuilder().setLinearizable(linearizable).build();
+        return endpoints.call(endpoint, stub -> stub.memberList(request));
+    }
+}
