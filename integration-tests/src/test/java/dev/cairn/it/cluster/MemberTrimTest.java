@@ -170,7 +170,7 @@ class MemberTrimTest {
             String keep = "--keep=default=" + server.peerUrl();
             String root = "--endpoints=" + url + " --cacert=" + ca + " --user=root --password-file=" + file;
 
-            assertRefused(trim(keep, root), "cannot read --password-file");
+            assertRefused(trim(keep, root), "cannot be read");
             Files.writeString(file, "wrong\n");
             assertRefused(trim(keep, root), "authentication failed");
             Files.writeString(file, "secret\n");

@@ -303,7 +303,8 @@ final class Validation {
         if (!values.get(Options.DISCOVERY_ENDPOINTS).isEmpty()
                 || !values.get(Options.DISCOVERY_SRV).isEmpty()
                 || !values.get(Options.DISCOVERY).isEmpty()) {
-            throw new ConfigException("--auto-join cannot be used with discovery; list the members in --initial-cluster");
+            throw new ConfigException(
+                    "--auto-join cannot be used with discovery; list the members in --initial-cluster");
         }
         for (Option<Boolean> implied : List.of(Options.AUTO_REPAIR, Options.REPAIR_EMPTY_DATA_DIR)) {
             if (values.isGiven(implied) && !values.get(implied)) {

@@ -20,7 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -74,7 +73,7 @@ final class BackupExportCommand implements Callable<Integer> {
                     "--first-revision must be at most " + RevisionBump.FIRST_MAX, CommandException.BAD_ARGUMENTS);
         }
         BackupSource backups = options.backups();
-        long first = firstRevision.isPresent() ? firstRevision.get() : firstRevision(backups);
+        long first = firstRevision.isPresent() ? firstRevision.get() : PointSource.firstRevision(backups);
         PrintWriter err = spec.commandLine().getErr();
         Path part = directory.resolve(
                 file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
@@ -96,13 +95,6 @@ final class BackupExportCommand implements Callable<Integer> {
         }
         report(source, asJson);
         return 0;
-    }
-
-    private static long firstRevision(BackupSource backups) throws IOException {
-        BackupSource.Reach known = backups.known();
-        Instant now = Instant.now();
-        return RevisionBump.ofOne(
-                known.highestRevision(), known.newest().equals(Instant.MIN) ? now : known.newest(), now);
     }
 
     private static void write(PointSource source, Path scratch, Path part, WorkProgress progress) throws IOException {

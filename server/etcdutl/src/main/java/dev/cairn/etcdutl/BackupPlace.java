@@ -10,6 +10,7 @@ import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,32 @@ record BackupPlace(String argument, @Nullable Path keyFile) {
     /** Without the parameters of a URL. */
     String text() throws ConfigException {
         return isBucket() ? BucketUrl.parse(argument).toString() : argument;
+    }
+
+    /** Whether the place has the backups of a cluster, and is not one snapshot. */
+    boolean isPointInTime(PointOptions point) throws CommandException, ConfigException {
+        if (isBucket()) {
+            boolean snapshot = SnapshotDownload.isSnapshot(BucketUrl.parse(argument));
+            if (snapshot && point.given()) {
+                throw new CommandException(
+                        text() + " is one snapshot; --to-revision and --to-time require the --backup-url",
+                        CommandException.BAD_ARGUMENTS);
+            }
+            return !snapshot;
+        }
+        Path file = Path.of(argument);
+        if (BackupSource.isSelector(file)) {
+            return true;
+        }
+        if (!Files.exists(file)) {
+            throw new CommandException("open " + file + ": no such file or directory", CommandException.FAILURE);
+        }
+        if (point.given() && !Files.isDirectory(file)) {
+            throw new CommandException(
+                    file + " is not a backup directory; --to-revision and --to-time require one",
+                    CommandException.BAD_ARGUMENTS);
+        }
+        return Files.isDirectory(file);
     }
 
     BackupSource backups() throws IOException, ConfigException {

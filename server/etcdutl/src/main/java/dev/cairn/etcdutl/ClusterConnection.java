@@ -3,13 +3,17 @@ package dev.cairn.etcdutl;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
+import dev.cairn.config.PasswordFile;
 import dev.cairn.crypto.tls.Certificates;
 import dev.cairn.crypto.tls.DialTls;
 import dev.cairn.crypto.tls.TlsFile;
 import dev.cairn.crypto.tls.TlsPath;
+import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.AdminGrpc;
+import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.transport.net.EndpointResolver;
@@ -22,8 +26,8 @@ import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import java.io.Console;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.channels.ClosedChannelException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -185,7 +189,11 @@ final class ClusterConnection {
 
     private AuthenticateRequest login() throws CommandException {
         if (!passwordFile.isEmpty()) {
-            password = readPassword();
+            try {
+                password = PasswordFile.read(Path.of(passwordFile));
+            } catch (IOException e) {
+                throw new CommandException(Main.reason(e), CommandException.FAILURE);
+            }
         }
         int colon = user.indexOf(':');
         if (password.isEmpty() && colon >= 0) {
@@ -206,20 +214,6 @@ final class ClusterConnection {
                 .setName(user)
                 .setPassword(password)
                 .build();
-    }
-
-    /** A final line end is not part of the password. */
-    private String readPassword() throws CommandException {
-        String text;
-        try {
-            text = Files.readString(Path.of(passwordFile)).replaceFirst("\\r?\\n\\z", "");
-        } catch (IOException e) {
-            throw new CommandException("cannot read --password-file: " + Main.reason(e), CommandException.FAILURE);
-        }
-        if (text.isEmpty()) {
-            throw new CommandException("--password-file " + passwordFile + " is empty", CommandException.FAILURE);
-        }
-        return text;
     }
 
     EtcdUrl url(String endpoint) throws ConfigException {
@@ -270,6 +264,26 @@ final class ClusterConnection {
             return builder.usePlaintext().build();
         }
         return builder.sslContext(tls().forRpc()).build();
+    }
+
+    /** Asks for the anonymous diagnosis, which needs no quorum. A member has it at one of two places. */
+    Diagnosis diagnose(String endpoint) throws IOException, ConfigException, UnknownNameException {
+        try {
+            return earlyRequest(endpoint).send();
+        } catch (ConnectException e) {
+            throw e;
+        } catch (IOException notEarly) {
+            ManagedChannel channel = open(endpoint);
+            try {
+                return AdminGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(limit())
+                        .diagnose(NoArguments.getDefaultInstance());
+            } catch (StatusRuntimeException e) {
+                throw new IOException(reason(e.getStatus()), e);
+            } finally {
+                channel.shutdownNow();
+            }
+        }
     }
 
     EarlyDiagnosisRequest earlyRequest(String endpoint) throws IOException, ConfigException {

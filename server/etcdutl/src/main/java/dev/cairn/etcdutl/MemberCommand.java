@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "The member is the one that the server's ETCD_ variables or --config-file describe."
         },
         mixinStandardHelpOptions = true,
-        subcommands = CommandLine.HelpCommand.class)
+        subcommands = {MemberSeedCommand.class, CommandLine.HelpCommand.class})
 final class MemberCommand implements Runnable {
     @CommandLine.Spec
     private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -208,7 +208,7 @@ final class MemberCommand implements Runnable {
         @Override
         public Diagnosis diagnose(String endpoint) throws IOException, UnknownNameException {
             try {
-                return connection.earlyRequest(endpoint).send();
+                return connection.diagnose(endpoint);
             } catch (ConfigException e) {
                 throw new IOException(e.getMessage(), e);
             }

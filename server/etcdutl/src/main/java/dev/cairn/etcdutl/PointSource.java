@@ -8,11 +8,13 @@ import dev.cairn.storage.directory.Link;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.CompactedHistory;
 import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -53,6 +55,14 @@ final class PointSource implements RestoredDirectory.Source {
         this.start = start;
         this.link = link;
         this.progress = progress;
+    }
+
+    /** The revision at which a cluster begins that is restored now: above all of these backups, and by the date. */
+    static long firstRevision(BackupSource backups) throws IOException {
+        BackupSource.Reach known = backups.known();
+        Instant now = Instant.now();
+        return RevisionBump.ofOne(
+                known.highestRevision(), known.newest().equals(Instant.MIN) ? now : known.newest(), now);
     }
 
     @Override

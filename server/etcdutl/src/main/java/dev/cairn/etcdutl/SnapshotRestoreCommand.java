@@ -4,9 +4,6 @@ import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.SnapshotDownload;
-import dev.cairn.config.BucketUrl;
-import dev.cairn.config.ConfigException;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
@@ -17,7 +14,6 @@ import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -137,7 +133,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             throw new CommandException(
                     "--mark-compacted required if --revision-bump > 0", CommandException.BAD_ARGUMENTS);
         }
-        if (firstRevision.isPresent() && (isBumpGiven() || !isPointInTime(place))) {
+        if (firstRevision.isPresent() && (isBumpGiven() || !place.isPointInTime(point))) {
             throw new CommandException(
                     "--first-revision is for a point in time, and replaces --bump-revision and --mark-compacted",
                     CommandException.BAD_ARGUMENTS);
@@ -157,7 +153,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 target, walDir.filter(path -> !path.toString().isEmpty()));
         logStep("restoring snapshot", place.text(), target, directory);
         try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
-            if (isPointInTime(place)) {
+            if (place.isPointInTime(point)) {
                 restorePoint(place.backups(), directory, cluster, progress);
             } else {
                 directory.write(place.snapshot(skipHashCheck, progress), cluster, bumpRevision, progress);
@@ -169,31 +165,6 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
 
     private RestoredCluster cluster(String token) throws Exception {
         return RestoredCluster.of(name, initialCluster, token, peerUrls, new SystemNames());
-    }
-
-    private boolean isPointInTime(BackupPlace place) throws CommandException, ConfigException {
-        if (place.isBucket()) {
-            boolean snapshot = SnapshotDownload.isSnapshot(BucketUrl.parse(place.argument()));
-            if (snapshot && point.given()) {
-                throw new CommandException(
-                        place.text() + " is one snapshot; --to-revision and --to-time require the --backup-url",
-                        CommandException.BAD_ARGUMENTS);
-            }
-            return !snapshot;
-        }
-        Path file = Path.of(place.argument());
-        if (BackupSource.isSelector(file)) {
-            return true;
-        }
-        if (!Files.exists(file)) {
-            throw new CommandException("open " + file + ": no such file or directory", CommandException.FAILURE);
-        }
-        if (point.given() && !Files.isDirectory(file)) {
-            throw new CommandException(
-                    file + " is not a backup directory; --to-revision and --to-time require one",
-                    CommandException.BAD_ARGUMENTS);
-        }
-        return Files.isDirectory(file);
     }
 
     private void restorePoint(

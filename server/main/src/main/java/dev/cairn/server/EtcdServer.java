@@ -82,8 +82,8 @@ public final class EtcdServer implements AutoCloseable {
         logins = new Logins(resources, core.accessControl());
         AdminExtension admin = new AdminExtension(resources, core, this::stall);
         initialRoot = rootPassword == null ? null : logins.initialRoot(rootPassword, rootProposer());
-        published = (initialRoot == null ? core.published() : initialRoot.done())
-                .thenCompose(done -> admin.awaitQuotas());
+        published =
+                (initialRoot == null ? core.published() : initialRoot.done()).thenCompose(done -> admin.awaitQuotas());
         services = new ClientServices(resources, core, logins, admin.clients(), this::stall);
         extensions = newExtensions(admin);
         scrub = newScrub();
@@ -183,7 +183,9 @@ public final class EtcdServer implements AutoCloseable {
         InitialRoot root = initialRoot;
         if (root != null) {
             housekeeping.add(PeriodicDuties.onlyEvery(
-                    InitialRoot.CHECK_NANOS, now, () -> root.check(core.published().isDone())));
+                    InitialRoot.CHECK_NANOS,
+                    now,
+                    () -> root.check(core.published().isDone())));
         }
         extensions.forEach(extension -> housekeeping.addAll(extension.duties(now)));
         threads.house.start(housekeeping);

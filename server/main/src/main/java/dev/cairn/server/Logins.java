@@ -72,7 +72,11 @@ final class Logins implements AutoCloseable {
         }
         try {
             return verifier.verify(
-                            now.passwordOf(AuthSnapshot.ROOT), rootPassword, now.revision(), inTurn.of(this), () -> false)
+                            now.passwordOf(AuthSnapshot.ROOT),
+                            rootPassword,
+                            now.revision(),
+                            inTurn.of(this),
+                            () -> false)
                     .exceptionally(failure -> false);
         } catch (AuthException e) {
             // Root has no password.

@@ -19,7 +19,12 @@ import java.util.List;
 final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
-    static HttpHandler of(ServerResources resources, MemberCore core, Promotion promotion, Logins logins, List<Extension> extensions) {
+    static HttpHandler of(
+            ServerResources resources,
+            MemberCore core,
+            Promotion promotion,
+            Logins logins,
+            List<Extension> extensions) {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();

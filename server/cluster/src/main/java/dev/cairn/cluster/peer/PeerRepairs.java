@@ -199,11 +199,12 @@ public final class PeerRepairs implements Repair.Transport {
     /** Adds what the peer URLs serve while the member runs. */
     public void addTo(Router router, Replacements replacements, Authority authority) {
         addIdentity(router, replacements::presence);
-        PATHS.forEach((mode, path) ->
-                router.any(path, PeerHandlers.forMethod("POST", request -> serve(request, mode, replacements, authority))));
+        PATHS.forEach((mode, path) -> router.any(
+                path, PeerHandlers.forMethod("POST", request -> serve(request, mode, replacements, authority))));
     }
 
-    private static CompletionStage<HttpResponse> serve(HttpRequest http, Mode mode, Replacements replacements, Authority authority) {
+    private static CompletionStage<HttpResponse> serve(
+            HttpRequest http, Mode mode, Replacements replacements, Authority authority) {
         ReplaceRequest request;
         try {
             request = RepairFormat.request(http.body(), mode);

@@ -29,7 +29,11 @@ public interface Endpoints {
     /** Adds the scheme if the endpoint has none. */
     EtcdUrl url(String endpoint) throws ConfigException;
 
-    /** Asks for the diagnosis, which a member of Cairn gives even before it serves clients. */
+    /**
+     * Asks for the diagnosis, which a member of Cairn gives without a login, and even before it serves clients.
+     *
+     * @throws java.net.ConnectException if the port refuses the connection
+     */
     Diagnosis diagnose(String endpoint) throws IOException, UnknownNameException;
 
     /** The text for the user about a failed call. */

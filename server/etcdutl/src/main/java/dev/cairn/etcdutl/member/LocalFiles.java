@@ -13,6 +13,7 @@ import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.quorum.Examination;
 import dev.cairn.storage.quorum.Survivor;
 import dev.cairn.storage.snapshot.TableSource;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -45,10 +46,14 @@ public final class LocalFiles implements AutoCloseable {
     /** @param patience how long to wait for a server that uses the files; zero for no limit */
     public LocalFiles(MemberSettings settings, Duration patience)
             throws ConfigException, IOException, StartException, InterruptedException {
-        dataDir = settings.dataDir();
+        this(settings.dataDir(), settings.walDir(), patience);
+    }
+
+    /** Both paths are absolute. */
+    LocalFiles(Path dataDir, Path walDir, Duration patience) throws IOException, StartException, InterruptedException {
+        this.dataDir = dataDir;
         member = dataDir.resolve(MEMBER);
-        Path walDir = settings.walDir();
-        wal = !walDir.startsWith(member) && Files.isSymbolicLink(walDir) ? walDir.toRealPath() : walDir;
+        wal = realWal(member, walDir);
         if (member.startsWith(wal)) {
             throw new IOException("the WAL directory " + wal + " must not contain the member's other files");
         }
@@ -66,6 +71,10 @@ public final class LocalFiles implements AutoCloseable {
         lock = hasMember || hasSeparateLog() ? StoppedMember.open(dataDir, Optional.of(wal), patience) : null;
     }
 
+    static Path realWal(Path member, Path walDir) throws IOException {
+        return !walDir.startsWith(member) && Files.isSymbolicLink(walDir) ? walDir.toRealPath() : walDir;
+    }
+
     /** Leaves the member without data. */
     public void setAside(PrintWriter out) throws IOException {
         if (lock == null) {
@@ -77,11 +86,11 @@ public final class LocalFiles implements AutoCloseable {
         Path old = dataDir.resolve(name);
         Directories.createPrivate(old);
         if (hasSeparateLog()) {
-            rename(wal, besideWal(name));
+            rename(wal, beside(wal, name));
             // The server's user may not be allowed to create it.
             Directories.createPrivate(wal);
             giveToOwner(wal);
-            out.println("The old WAL is in " + besideWal(name) + ".");
+            out.println("The old WAL is in " + beside(wal, name) + ".");
         }
         rename(member, old.resolve(MEMBER));
         giveToOwner(old);
@@ -107,31 +116,65 @@ public final class LocalFiles implements AutoCloseable {
     /** Writes the new files completely before it sets the old ones aside. */
     void restore(TableSource content, RestoredCluster cluster, long revisionBump, PrintWriter out, PrintWriter err)
             throws IOException, StartException {
+        Directories.createPrivate(dataDir);
+        try (Staging staging = new Staging(Files.createTempDirectory(dataDir, "restoring-"))) {
+            try (ProgressLine progress = new ProgressLine(err)) {
+                staging.write(scratch -> content, cluster, revisionBump, progress);
+            }
+            setAside(out);
+            staging.install();
+        }
+    }
+
+    /** Returns a place for new files, in a directory of this name within the data directory. */
+    Staging staging(String name) {
+        return new Staging(dataDir.resolve(name));
+    }
+
+    /** The new files of a member until they are complete. Closing deletes what has not been installed. */
+    final class Staging implements AutoCloseable {
+        private final Path directory;
+        private final Path stagedWal;
+
+        private Staging(Path directory) {
+            this.directory = directory;
+            stagedWal = isWalSeparate()
+                    ? beside(wal, String.valueOf(directory.getFileName()))
+                    : directory.resolve(dataDir.relativize(wal));
+        }
+
+        /** First deletes what a killed command has left here. */
+        void write(RestoredDirectory.Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
+                throws IOException, StartException {
+            requireRoomForWal();
+            close();
+            Directories.createPrivate(directory);
+            RestoredDirectory.at(directory, Optional.of(stagedWal)).write(content, cluster, revisionBump, progress);
+            giveToOwner(directory);
+            giveToOwner(stagedWal);
+        }
+
+        /** The member's directory and a separate WAL directory must be missing or empty. */
+        void install() throws IOException {
+            rename(directory.resolve(MEMBER), member);
+            if (isWalSeparate()) {
+                rename(stagedWal, wal);
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            Directories.deleteTree(stagedWal);
+            Directories.deleteTree(directory);
+        }
+    }
+
+    private void requireRoomForWal() throws IOException {
         if (isWalSeparate()) {
             requireRenamable(wal);
             if (!hasSeparateLog() && !entries(wal).isEmpty()) {
                 throw new IOException("the WAL directory " + wal + " has other files, but no WAL");
             }
-        }
-        Directories.createPrivate(dataDir);
-        Path staging = Files.createTempDirectory(dataDir, "restoring-");
-        Path stagedWal = isWalSeparate()
-                ? besideWal(staging.getFileName().toString())
-                : staging.resolve(dataDir.relativize(wal));
-        try {
-            try (ProgressLine progress = new ProgressLine(err)) {
-                RestoredDirectory.at(staging, Optional.of(stagedWal)).write(content, cluster, revisionBump, progress);
-            }
-            giveToOwner(staging);
-            giveToOwner(stagedWal);
-            setAside(out);
-            rename(staging.resolve(MEMBER), member);
-            if (isWalSeparate()) {
-                rename(stagedWal, wal);
-            }
-        } finally {
-            Directories.deleteTree(stagedWal);
-            Directories.deleteTree(staging);
         }
     }
 
@@ -139,14 +182,14 @@ public final class LocalFiles implements AutoCloseable {
     private String unusedName() throws IOException {
         for (int number = 1; ; number++) {
             String name = "old-" + number;
-            if (entries(dataDir.resolve(name)).isEmpty() && !(hasSeparateLog() && Files.exists(besideWal(name)))) {
+            if (entries(dataDir.resolve(name)).isEmpty() && !(hasSeparateLog() && Files.exists(beside(wal, name)))) {
                 return name;
             }
         }
     }
 
-    private Path besideWal(String suffix) {
-        return wal.resolveSibling(wal.getFileName() + "." + suffix);
+    static Path beside(Path directory, String suffix) {
+        return directory.resolveSibling(directory.getFileName() + "." + suffix);
     }
 
     private boolean isWalSeparate() {
@@ -159,7 +202,7 @@ public final class LocalFiles implements AutoCloseable {
     }
 
     /** A missing directory counts as empty, but one that this user cannot read is an error. */
-    private static List<Path> entries(Path directory) throws IOException {
+    static List<Path> entries(Path directory) throws IOException {
         return Files.notExists(directory) ? List.of() : Directories.list(directory);
     }
 
@@ -170,7 +213,7 @@ public final class LocalFiles implements AutoCloseable {
         }
     }
 
-    private static void rename(Path from, Path to) throws IOException {
+    static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, ATOMIC_MOVE);
         Directories.syncParent(to);
         Directories.syncParent(from);

@@ -12,7 +12,13 @@ import java.util.List;
  * @param process the random token that the sender serves at its peer URLs; empty if its build has no such token
  */
 public record ReplaceRequest(
-        MemberIdentity identity, String name, List<String> peerUrls, boolean replica, boolean joins, Mode mode, String process) {
+        MemberIdentity identity,
+        String name,
+        List<String> peerUrls,
+        boolean replica,
+        boolean joins,
+        Mode mode,
+        String process) {
     /**
      * The modes, in the order in which a member sends them. The first two are dry runs, during which the member may
      * still serve.

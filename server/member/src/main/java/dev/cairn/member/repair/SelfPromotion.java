@@ -74,7 +74,8 @@ public final class SelfPromotion {
         parts.host().audit("MemberPromote", MemberIdentity.hex(self) + (repaired ? " repair" : " join"), "OK");
         parts.metrics().promoted.increment();
         LOG.atInfo()
-                .setMessage(repaired ? "repair: finished; this member votes again" : "join: finished; this member votes")
+                .setMessage(
+                        repaired ? "repair: finished; this member votes again" : "join: finished; this member votes")
                 .addKeyValue("local-member-id", MemberIdentity.hex(self))
                 .log();
         busy.set(false);

@@ -256,9 +256,11 @@ public final class Supervisor implements Duty {
             return sameVolume ? advanceRound(Objects.requireNonNull(pause).transport(), nowNanos) : new VolumeChanged();
         }
         if (state instanceof Seeking seeking) {
-            boolean sameVolume = files.isBlank() == seeking.isBlank()
-                    && files.servedIds().equals(seeking.directoryIds());
-            return sameVolume ? seek(seeking, Objects.requireNonNull(pause).transport(), nowNanos) : new VolumeChanged();
+            boolean sameVolume =
+                    files.isBlank() == seeking.isBlank() && files.servedIds().equals(seeking.directoryIds());
+            return sameVolume
+                    ? seek(seeking, Objects.requireNonNull(pause).transport(), nowNanos)
+                    : new VolumeChanged();
         }
         return state instanceof Running ? observe(Objects.requireNonNull(run), nowNanos) : null;
     }
@@ -292,7 +294,9 @@ public final class Supervisor implements Duty {
         String ids = examines ? files.servedIds() : "";
         boolean blank = examines && files.isBlank();
         return new Failed(
-                fault, failure, new Directory(record, ids, blank, used, members, examines ? files.moveRefusal() : null));
+                fault,
+                failure,
+                new Directory(record, ids, blank, used, members, examines ? files.moveRefusal() : null));
     }
 
     /** Begins a survey when one is due, and returns its outcome, or that of the round that follows it. */

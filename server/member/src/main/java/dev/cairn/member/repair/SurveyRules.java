@@ -76,8 +76,8 @@ final class SurveyRules {
         }
         Member unused = unusedId(witness);
         if (unused != null) {
-            boolean isPlanned = clusterId == plan.clusterId()
-                    && unused.id() == plan.self().id();
+            boolean isPlanned =
+                    clusterId == plan.clusterId() && unused.id() == plan.self().id();
             return isPlanned && plan.allowed()
                     ? found()
                     : outcome(Verdict.ENTER, new MemberIdentity(clusterId, unused.id()), witness.members());
@@ -138,9 +138,8 @@ final class SurveyRules {
         List<Presence> cluster = running.stream()
                 .filter(presence -> presence.clusterId() == witness.clusterId())
                 .toList();
-        boolean allAnswer = peers(cluster)
-                .map(this::answerOf)
-                .allMatch(answer -> answer != null && answer.kind() != Kind.STOPPED);
+        boolean allAnswer =
+                peers(cluster).map(this::answerOf).allMatch(answer -> answer != null && answer.kind() != Kind.STOPPED);
         return allAnswer && cluster.stream().allMatch(presence -> awaits(presence, own.id())) ? own : null;
     }
 

@@ -58,8 +58,8 @@ class ReplacementMachineTest implements ReplacementMachine.Checks {
     @ParameterizedTest
     @CsvSource({"CHECK, Answered Dialling", "COMPARE, Answered", "REPLACE, Adding Answered Disarming Removing"})
     void shouldFollowItsTable(Mode mode, String afterConfirmed) {
-        ReplaceRequest request =
-                new ReplaceRequest(new MemberIdentity(FakeCluster.ID, 3), "m3", OLD.peerUrls(), false, false, mode, "token");
+        ReplaceRequest request = new ReplaceRequest(
+                new MemberIdentity(FakeCluster.ID, 3), "m3", OLD.peerUrls(), false, false, mode, "token");
         ReplacementMachine machine = new ReplacementMachine(new MemberIdentity(FakeCluster.ID, 1), request, this);
         List<State> states = List.of(
                 new Confirming(),

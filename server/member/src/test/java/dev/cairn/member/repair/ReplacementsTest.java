@@ -27,7 +27,13 @@ class ReplacementsTest {
 
     private static ReplaceRequest request(long member, long id, Mode mode) {
         return new ReplaceRequest(
-                new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id), "m" + member, urls(member), false, false, mode, "token");
+                new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id),
+                "m" + member,
+                urls(member),
+                false,
+                false,
+                mode,
+                "token");
     }
 
     private ReplaceResponse ask(ReplaceRequest request, Predicate<Member> mayAsk) {
@@ -223,7 +229,9 @@ class ReplacementsTest {
         assertWaits(ask(2, 3), "has the name m3", 3);
         assertWaits(ask(1, 1), "the peer that was asked", 1);
         assertWaits(
-                ask(new ReplaceRequest(new MemberIdentity(5, 3), "m3", urls(3), false, false, Mode.REPLACE, ""), any -> true),
+                ask(
+                        new ReplaceRequest(new MemberIdentity(5, 3), "m3", urls(3), false, false, Mode.REPLACE, ""),
+                        any -> true),
                 "belongs to cluster 5",
                 3);
     }

@@ -1,0 +1,228 @@
+package dev.cairn.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.cairn.backup.archive.Target;
+import dev.cairn.it.backup.Backups;
+import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.process.Command;
+import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.member.repair.Presence;
+import dev.cairn.member.repair.RepairFormat;
+import dev.cairn.storage.snapshot.RevisionBump;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Goal: {@code etcdutl member seed} restores a backup if all members are empty, and at no other time. */
+@Tag("cluster")
+@Timeout(600)
+class MemberSeedTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    @MostlyWaits
+    void shouldRestoreAPointInTimeThatThePeerJoins() throws IOException {
+        Path backups = Files.createDirectory(directory.resolve("backups"));
+        try (ServerProcess first = prepare("m0").withPeerTls(PeerTls.FILES.flags());
+                ServerProcess second = prepare("m1").withPeerTls(PeerTls.FILES.flags())) {
+            List<String> flags = new ArrayList<>(PeerTls.FILES.flags());
+            flags.addAll(List.of("--auto-join", "--backup-dir=" + backups, "--backup-archive"));
+
+            // Alone in its list, the first member founds the cluster that is then lost.
+            configure(first, "m0", flags, "--initial-cluster=m0=" + first.peerUrl());
+            first.start();
+            long lostId;
+            long saved;
+            try (Client client = new Client(first)) {
+                lostId = client.status().getHeader().getClusterId();
+                saved = client.put("key", "saved", 0);
+                long later = client.put("key", "later", 0);
+                new Backups(backups).awaitReached(new Target.AtRevision(later), first);
+            }
+            first.terminate(Group.LIMIT);
+            first.withoutData();
+
+            flags.add("--initial-cluster=m0=" + first.peerUrl() + ",m1=" + second.peerUrl());
+            flags.add("--initial-cluster-state=existing");
+            Map<String, String> ofFirst = configure(first, "m0", flags);
+            Map<String, String> ofSecond = configure(second, "m1", flags);
+            String source = backups.toString();
+            assertThat(seed(ofSecond, source).success()).contains("this member joins m0");
+            assertRefused(seed(ofFirst, source, "--wait=0s"), "m1 (" + second.peerUrl() + ") has not answered");
+
+            second.startInBackground(Group.LIMIT.multipliedBy(8));
+            Path empty = Files.createDirectory(directory.resolve("empty"));
+            assertRefused(seed(ofFirst, empty.toString()), "has no full backup");
+            long dated = RevisionBump.ofDate(Instant.now());
+            assertThat(seed(ofFirst, source, "--to-revision=" + saved).success())
+                    .contains("Restored revision " + saved, "as abandoned");
+            assertThat(seed(ofFirst, "gone").success()).contains("has data");
+
+            first.start();
+            second.await("its promotion", Group.LIMIT, () -> second.log().contains("join: finished"));
+            try (Client client = new Client(second)) {
+                assertThat(client.values("key", "kez"))
+                        .singleElement()
+                        .asString()
+                        .contains("saved");
+                assertThat(client.revision()).isGreaterThanOrEqualTo(dated);
+                assertThat(client.status().getHeader().getClusterId()).isNotEqualTo(lostId);
+                new Backups(backups).awaitReached(new Target.AtRevision(client.put("key", "new", 0)), first);
+            }
+            assertThat(Etcdutl.ours("backup", "verify", source).success()).contains("sound");
+            assertThat(first.log()).doesNotContain("choose a branch");
+
+            // The first member's volume is lost: its peer runs, and later only has the files of a removed member.
+            ofFirst.put("ETCD_DATA_DIR", empty.toString());
+            assertThat(seed(ofFirst, source).success()).contains("a peer runs a cluster");
+            Command.etcdutl("member", "trim", "--keep=m0=" + first.peerUrl(), "--endpoints=" + first.clientUrl())
+                    .success();
+            await().atMost(Group.LIMIT)
+                    .untilAsserted(() -> assertRefused(seed(ofFirst, source, "--wait=0s"), "has belonged to one"));
+            assertThat(empty.resolve("member")).doesNotExist();
+        }
+    }
+
+    /** The peer is a stand-in, whose answers stop the command between writing the files and putting them in place. */
+    @Test
+    void shouldLeaveNoMemberBehindUntilASnapshotIsRestoredCompletely() throws IOException {
+        String snapshot = directory.resolve("saved.db").toString();
+        try (ServerProcess old = ServerProcess.start(Group.real(), directory.resolve("old"))) {
+            Command.run(Command.etcdctl(old, "put", "key", "saved"), Group.LIMIT)
+                    .success();
+            Command.run(Command.etcdctl(old, "snapshot", "save", snapshot), Group.LIMIT)
+                    .success();
+        }
+        try (ScriptedPeer peer = new ScriptedPeer();
+                ServerProcess first = prepare("m0")) {
+            Path data = first.dataDirectory();
+            Path wal = directory.resolve("wal");
+            Path stagedWal = directory.resolve("wal.seeding");
+            Map<String, String> variables = configure(
+                    first,
+                    "m0",
+                    List.of("--auto-join", "--wal-dir=" + wal),
+                    "--initial-cluster=m0=" + first.peerUrl() + ",m1=" + peer.url);
+
+            peer.answers.add(Presence.Kind.EMPTY);
+            Command killed = start(variables, snapshot);
+            await().atMost(Group.LIMIT).until(() -> Files.exists(stagedWal));
+            killed.kill();
+            killed.await(Group.LIMIT);
+            assertThat(data.resolve("member").toFile().list()).containsExactly("lock");
+
+            peer.answers.addAll(List.of(Presence.Kind.EMPTY, Presence.Kind.RUNS));
+            assertThat(seed(variables, snapshot).success()).contains("a peer runs a cluster");
+            assertThat(data.toFile().list()).containsExactly("member");
+            assertThat(data.resolve("member").toFile().list()).containsExactly("lock");
+            assertThat(stagedWal).doesNotExist();
+
+            long dated = RevisionBump.ofDate(Instant.now());
+            peer.answers.addAll(List.of(Presence.Kind.EMPTY, Presence.Kind.EMPTY));
+            assertThat(seed(variables, snapshot).success()).startsWith("Restored");
+
+            // A kill between the two renames leaves this.
+            Files.move(wal, stagedWal);
+            assertThat(seed(variables, snapshot).success()).contains("has data");
+            first.start();
+            try (Client client = new Client(first)) {
+                assertThat(client.values("key", "kez"))
+                        .singleElement()
+                        .asString()
+                        .contains("saved");
+                assertThat(client.revision()).isGreaterThanOrEqualTo(dated);
+            }
+        }
+    }
+
+    /** Gives each of its answers once, and fails all other requests. */
+    private static final class ScriptedPeer implements AutoCloseable {
+        final Queue<Presence.Kind> answers = new ConcurrentLinkedQueue<>();
+        final String url;
+        private final HttpServer server;
+
+        ScriptedPeer() throws IOException {
+            server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+            url = "http://127.0.0.1:" + server.getAddress().getPort();
+            server.createContext("/cairn/presence", exchange -> {
+                try (exchange) {
+                    Presence.Kind kind = answers.poll();
+                    if (kind == null) {
+                        exchange.sendResponseHeaders(503, -1);
+                        return;
+                    }
+                    byte[] body = RepairFormat.encode(new Presence(kind, List.of(url), 0, List.of(), "", false));
+                    exchange.sendResponseHeaders(200, body.length);
+                    exchange.getResponseBody().write(body);
+                }
+            });
+            server.start();
+        }
+
+        @Override
+        public void close() {
+            server.stop(0);
+        }
+    }
+
+    private ServerProcess prepare(String name) {
+        return ServerProcess.prepare(Group.ours(), directory.resolve(name)).reserve();
+    }
+
+    /** Gives the server these flags, and returns the same settings as variables. */
+    private static Map<String, String> configure(
+            ServerProcess server, String name, List<String> shared, String... own) {
+        List<String> flags = new ArrayList<>(shared);
+        flags.addAll(List.of(own));
+        flags.addAll(List.of(
+                "--name=" + name,
+                "--data-dir=" + server.dataDirectory(),
+                "--listen-peer-urls=" + server.peerUrl(),
+                "--initial-advertise-peer-urls=" + server.peerUrl()));
+        server.withFlags(flags.toArray(String[]::new));
+        Map<String, String> variables = new HashMap<>();
+        for (String flag : flags) {
+            String[] parts = flag.substring("--".length()).split("=", 2);
+            variables.put(
+                    "ETCD_" + parts[0].toUpperCase(Locale.ROOT).replace('-', '_'),
+                    parts.length == 1 ? "true" : parts[1]);
+        }
+        return variables;
+    }
+
+    private Command start(Map<String, String> variables, String... arguments) {
+        List<String> command = new ArrayList<>(
+                List.of(Programs.ours().resolveSibling("etcdutl").toString(), "member", "seed"));
+        command.addAll(List.of(arguments));
+        return Command.start(command, variables, directory).input("");
+    }
+
+    private Command.Result seed(Map<String, String> variables, String... arguments) {
+        return start(variables, arguments).await(Group.LIMIT.multipliedBy(2));
+    }
+
+    private static void assertRefused(Command.Result result, String reason) {
+        assertThat(result.err()).as("%s", result).contains(reason);
+        assertThat(result.exit()).isOne();
+    }
+}

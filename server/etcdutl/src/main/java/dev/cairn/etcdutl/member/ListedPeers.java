@@ -1,0 +1,105 @@
+package dev.cairn.etcdutl.member;
+
+import dev.cairn.cluster.peer.PeerRepairs;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.repair.FoundingPlan;
+import dev.cairn.member.repair.Presence;
+import dev.cairn.member.repair.Survey;
+import dev.cairn.peers.PeerClient;
+import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.tls.PeerTls;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the peers of {@code --initial-cluster} whether this member may begin a cluster, by the {@link Survey} that its
+ * server would make. Confined to the main thread.
+ */
+public final class ListedPeers implements AutoCloseable {
+    private static final long POLL_MILLIS = 20;
+
+    /** A peer may still found a cluster for this long after this member's previous server has said that it is empty. */
+    private static final Duration SURVEY_OF_PEER = Duration.ofSeconds(4);
+
+    private final FoundingPlan plan;
+    private final EventLoops loops;
+    private final PeerClient client;
+    private final Survey.Transport transport;
+    private long emptyNanos;
+
+    public ListedPeers(ServerConfig config) throws IOException, StartException {
+        // --initial-cluster-state=existing forbids an empty cluster, not a restored one.
+        FoundingPlan configured = FoundingPlan.of(config);
+        plan = new FoundingPlan(configured.self(), configured.members(), /* allowed= */ true);
+        PeerTls tls = PeerTls.of(config);
+        loops = EventLoops.open();
+        client = new PeerClient(new PeerNetwork(
+                loops.group(),
+                loops.tcpClient(),
+                loops.unixClient(),
+                loops.lookups(),
+                tls::nettyContext,
+                PeerRoutes.DIRECT,
+                loops.names(),
+                loops.dials()));
+        PeerRepairs peers = new PeerRepairs(client, null);
+        transport = (url, reply) -> peers.presenceAt(url, presence -> reply.accept(asFounder(presence)));
+    }
+
+    /** An empty peer that founds no cluster reports no plan. It cannot get in the way, so it counts as agreeing. */
+    private @Nullable Presence asFounder(@Nullable Presence answer) {
+        return answer != null && answer.kind() == Presence.Kind.EMPTY && answer.clusterId() == 0
+                ? new Presence(Presence.Kind.EMPTY, answer.peerUrls(), plan.clusterId(), List.of(), "", false)
+                : answer;
+    }
+
+    /**
+     * Returns true when all peers have answered in one round that they are empty, and false as soon as one runs a
+     * cluster. Waits while a peer is silent, or has data and does not run. If the server started then, it could later
+     * found an empty cluster in place of the restored one.
+     *
+     * @throws IOException if the time is up
+     */
+    public boolean awaitEmpty(Duration limit, PrintWriter err) throws IOException, InterruptedException {
+        Waiting waiting = new Waiting(limit, err);
+        while (true) {
+            Survey.Outcome outcome = survey();
+            if (outcome.peerRuns() || outcome.verdict() == Survey.Verdict.FOUND) {
+                emptyNanos = System.nanoTime();
+                return !outcome.peerRuns();
+            }
+            waiting.pause(List.of(outcome.refusal().text()));
+        }
+    }
+
+    /** Repeats {@link #awaitEmpty}, late enough to see a founding that was under way at the first time. */
+    public boolean confirmEmpty(Duration limit, PrintWriter err) throws IOException, InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(emptyNanos + SURVEY_OF_PEER.toNanos() - System.nanoTime());
+        return awaitEmpty(limit, err);
+    }
+
+    /** Each question has a time limit. */
+    private Survey.Outcome survey() throws InterruptedException {
+        Survey survey = new Survey(plan, transport);
+        while (true) {
+            Survey.Outcome outcome = survey.advance();
+            if (outcome != null) {
+                return outcome;
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        }
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        loops.close();
+    }
+}
