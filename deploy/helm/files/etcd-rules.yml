@@ -1,0 +1,1 @@
+../../prometheus/etcd-rules.yml

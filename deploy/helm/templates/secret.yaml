@@ -1,0 +1,7 @@
+{{- if and .Values.auth.rbac.create (not .Values.auth.rbac.existingSecret) -}}
+apiVersion: v1
+kind: Secret
+metadata: {{- include "etcd.metadata" (dict "root" .) | nindent 2 }}
+data:
+  etcd-root-password: {{ .Values.auth.rbac.rootPassword | b64enc | quote }}
+{{- end }}

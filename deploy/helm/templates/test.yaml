@@ -1,0 +1,35 @@
+{{- /* "helm test": root can read through the service and from each member, and the doctor asks for no action. */}}
+{{- $secrets := pick (include "etcd.secrets" . | fromYaml) "root" "client" }}
+{{- $endpoints := include "etcd.endpoints" . }}
+{{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" -}}
+apiVersion: v1
+kind: Pod
+metadata:
+  name: {{ include "etcd.fullname" . }}-test
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{- include "etcd.hookLabels" (list . "test") | nindent 4 }}
+  annotations: {{- include "etcd.merge" (list . $hook .Values.hooks.podAnnotations .Values.commonAnnotations) | nindent 4 }}
+spec:
+  {{- include "etcd.podSettings" . | nindent 2 }}
+  restartPolicy: Never
+  activeDeadlineSeconds: 240
+  containers:
+    - name: test
+      {{- include "etcd.containerSettings" . | nindent 6 }}
+      command: [sh, -ec]
+      args:
+        - |
+          {{- if $secrets.root }}
+          export ETCDCTL_USER=root ETCDCTL_PASSWORD="$(cat /etc/etcd/root/password)"
+          {{- end }}
+          {{- if .Values.service.enabled }}
+          etcdctl endpoint health --command-timeout=30s --endpoints={{ include "etcd.serviceUrl" . }}
+          {{- end }}
+          etcdctl endpoint health --command-timeout=30s --endpoints={{ $endpoints }}
+          etcdutl doctor --endpoints={{ $endpoints }}
+      {{- with include "etcd.clientTls" . }}
+      env: {{- include "etcd.env" . | trim | nindent 8 }}
+      {{- end }}
+      resources: {{- toYaml .Values.hooks.resources | nindent 8 }}
+      volumeMounts: {{- include "etcd.volumeMounts" $secrets | nindent 8 }}
+  volumes: {{- include "etcd.volumes" $secrets | nindent 4 }}
