@@ -4,7 +4,7 @@
 automountServiceAccountToken: false
 {{- /* A service named "etcd" would add variables such as ETCD_PORT, of which the server warns. */}}
 enableServiceLinks: false
-{{- with concat (dig "imagePullSecrets" list (.Values.global | default dict)) .Values.image.pullSecrets }}
+{{- with concat ((.Values.global).imagePullSecrets | default list) (.Values.image.pullSecrets | default list) }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
@@ -18,7 +18,7 @@ imagePullSecrets:
 
 {{- define "etcd.containerSettings" -}}
 {{- $image := .Values.image }}
-{{- $registry := dig "imageRegistry" "" (.Values.global | default dict) | default $image.registry }}
+{{- $registry := (.Values.global).imageRegistry | default $image.registry }}
 {{- $name := list $registry $image.repository | compact | join "/" }}
 {{- $tag := $image.tag | default .Chart.AppVersion -}}
 image: {{ empty $image.digest | ternary (print $name ":" $tag) (print $name "@" $image.digest) | quote }}
@@ -30,8 +30,8 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{/* Takes the root and a security context. OpenShift assigns the user and the groups itself. */}}
 {{- define "etcd.securityContext" -}}
 {{- $context := last . }}
-{{- $global := (first .).Values.global | default dict }}
-{{- if eq (dig "compatibility" "openshift" "adaptSecurityContext" "" $global) "force" }}
+{{- $global := (first .).Values.global }}
+{{- if eq (toString ((($global).compatibility).openshift).adaptSecurityContext) "force" }}
 {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
 {{- end }}
 {{- if $context.enabled }}
@@ -54,7 +54,7 @@ whole directory, because the kubelet does not update a file that is mounted with
 {{- $auth := .Values.auth }}
 {{- if $auth.rbac.create }}
 root:
-  secretName: {{ tpl $auth.rbac.existingSecret . | default (include "etcd.fullname" .) | quote }}
+  secretName: {{ tpl ($auth.rbac.existingSecret | default (include "etcd.fullname" .)) . | quote }}
   items:
     - key: {{ and $auth.rbac.existingSecret $auth.rbac.existingSecretPasswordKey | default "etcd-root-password" | quote }}
       path: password
@@ -63,7 +63,7 @@ root:
 {{- $tls := get $auth $port }}
 {{- if and $tls.secureTransport (not $tls.useAutoTLS) }}
 {{ $port }}:
-  secretName: {{ tpl $tls.existingSecret $ | default (printf "%s-%s-tls" (include "etcd.fullname" $) $port) | quote }}
+  secretName: {{ tpl ($tls.existingSecret | default (printf "%s-%s-tls" (include "etcd.fullname" $) $port)) $ | quote }}
 {{- end }}
 {{- end }}
 {{- if and $auth.token.enabled $auth.token.privateKey.existingSecret }}

@@ -3,5 +3,5 @@ apiVersion: v1
 kind: Secret
 metadata: {{- include "etcd.metadata" (dict "root" .) | nindent 2 }}
 data:
-  etcd-root-password: {{ .Values.auth.rbac.rootPassword | b64enc | quote }}
+  etcd-root-password: {{ .Values.auth.rbac.rootPassword | default "" | b64enc | quote }}
 {{- end }}

@@ -18,7 +18,7 @@ apiVersion: v1
 kind: Secret
 metadata: {{- include "etcd.metadata" (dict "root" . "suffix" "-trim" "annotations" $first) | nindent 2 }}
 data:
-  etcd-root-password: {{ .Values.auth.rbac.rootPassword | b64enc | quote }}
+  etcd-root-password: {{ .Values.auth.rbac.rootPassword | default "" | b64enc | quote }}
 {{- end }}
 {{- $_ = set $hook "helm.sh/hook-output-log-policy" "hook-failed" }}
 ---
