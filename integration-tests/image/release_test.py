@@ -7,10 +7,12 @@ import json
 import os
 import re
 import subprocess
+import tarfile
 from pathlib import Path
 from xml.etree import ElementTree
 from zipfile import ZipFile
 
+import yaml
 from containers import ETCDCTL, IMAGE, ContainerTest, output, page, wait_for
 
 VERSION = IMAGE.split("-cairn.")[1]
@@ -52,6 +54,18 @@ class ReleaseTest(ContainerTest):
         server = self.start(IMAGE).await_page()
         self.assertIn(f"(Cairn {VERSION})", server.execute("etcd", "--version"))
         self.assertEqual(server.etcdctl("put", "greeting", "hello"), "OK")
+
+    def test_has_a_chart_that_names_the_image(self):
+        with tarfile.open(FIRST / f"etcd-{VERSION}.tgz") as archive:
+            files = {file.name: archive.extractfile(file).read() for file in archive if file.isfile()}
+        chart = yaml.safe_load(files["etcd/Chart.yaml"])
+        image = yaml.safe_load(files["etcd/values.yaml"])["image"]
+        self.assertEqual(chart["version"], VERSION)
+        self.assertEqual(f"{image['registry']}/{image['repository']}:{chart['appVersion']}", IMAGE)
+        deploy = self.unpack() / "deploy"
+        unpacked = (path for path in (deploy / "helm").rglob("*") if path.is_file())
+        self.assertEqual(files, {f"etcd/{path.relative_to(deploy / 'helm')}": path.read_bytes() for path in unpacked})
+        self.assertEqual(files["etcd/files/etcd-rules.yml"], (deploy / "prometheus/etcd-rules.yml").read_bytes())
 
     def test_lists_the_libraries_of_the_archive_in_the_sbom(self):
         sbom = json.loads((FIRST / f"cairn-{VERSION}.cdx.json").read_text())

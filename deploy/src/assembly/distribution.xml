@@ -49,6 +49,7 @@
         <exclude>src/**</exclude>
         <exclude>target/**</exclude>
         <exclude>compose/.env</exclude>
+        <exclude>helm/ci/**</exclude>
         <exclude>container/collect</exclude>
         <exclude>container/etcd</exclude>
         <exclude>container/health</exclude>
