@@ -131,9 +131,9 @@ persistence:
   labels: {}
   annotations: {}
 
+# Whether an uninstallation deletes the claims. Shrinking never does.
 persistentVolumeClaimRetentionPolicy:
   enabled: false
-  whenScaled: Retain
   whenDeleted: Retain
 
 containerPorts:

@@ -21,7 +21,7 @@ networkPolicy:
   allowExternal: false
   extraIngress: [{from: [{namespaceSelector: {matchLabels: {team: a}}}]}]
 persistence: {storageClass: "-", labels: {backup: false}, selector: {matchLabels: {disk: ssd}}}
-persistentVolumeClaimRetentionPolicy: {enabled: true, whenScaled: Delete}
+persistentVolumeClaimRetentionPolicy: {enabled: true, whenDeleted: Delete}
 image: {pullSecrets: [registry]}
 commonLabels: {team: storage}
 commonAnnotations: {owner: "{{ .Release.Name }}"}

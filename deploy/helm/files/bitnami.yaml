@@ -15,6 +15,9 @@
 - values: [removeMemberOnContainerTermination]
   accept: [false]
   advice: only a lower replicaCount removes a member
+- values: [persistentVolumeClaimRetentionPolicy.whenScaled]
+  accept: [Retain]
+  advice: a cluster that was shrunk while it was down needs the claims again; delete them by hand
 - values: [preUpgradeJob]
   advice: set hooks.*, or skip the job with --no-hooks
 - values: [podManagementPolicy]

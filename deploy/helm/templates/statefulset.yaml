@@ -11,7 +11,8 @@ spec:
   updateStrategy: {{- toYaml .Values.updateStrategy | nindent 4 }}
   {{- if .Values.persistentVolumeClaimRetentionPolicy.enabled }}
   persistentVolumeClaimRetentionPolicy:
-    {{- omit .Values.persistentVolumeClaimRetentionPolicy "enabled" | toYaml | nindent 4 }}
+    whenScaled: Retain
+    whenDeleted: {{ .Values.persistentVolumeClaimRetentionPolicy.whenDeleted }}
   {{- end }}
   selector:
     matchLabels: {{- toYaml $selector | nindent 6 }}

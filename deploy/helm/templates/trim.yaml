@@ -26,8 +26,9 @@ apiVersion: batch/v1
 kind: Job
 metadata: {{- include "etcd.metadata" (dict "root" . "suffix" "-trim" "annotations" $hook) | nindent 2 }}
 spec:
-  backoffLimit: 3
-  activeDeadlineSeconds: 900
+  # Both attempts end within Helm's default timeout, so that Helm reports why they failed.
+  backoffLimit: 1
+  activeDeadlineSeconds: 600
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
@@ -46,6 +47,7 @@ spec:
             - --keep={{ include "etcd.members" . }}
             - --endpoints={{ include "etcd.endpoints" . }}
             - --if-running
+            - --wait=2m
             {{- if $secrets.root }}
             - --user=root
             - --password-file=/etc/etcd/root/password
