@@ -93,6 +93,8 @@ restore:
   toTime: ""
   toRevision: ""
   branch: ""
+  # With backup.encryption, the source must be encrypted too, unless this is false.
+  encrypted: true
 
 # "periodic" with a duration, or "revision" with a number. A retention of 0 turns compaction off.
 autoCompactionMode: periodic
@@ -100,6 +102,7 @@ autoCompactionRetention: 1h
 
 initialClusterToken: etcd-cluster-k8s
 # With "existing", members that have all lost their volumes wait instead of founding an empty cluster.
+# restore.source implies it.
 initialClusterState: new
 logLevel: info
 

@@ -103,6 +103,10 @@ class ExamplesTest(unittest.TestCase):
         entry = f"{own['ETCD_NAME']}={own['ETCD_INITIAL_ADVERTISE_PEER_URLS']}"
         self.assertEqual(members.split(","), [entry.replace("$(POD_NAME)", f"r-etcd-{n}") for n in range(5)])
 
+    def test_members_that_expect_a_restore_never_found(self):
+        for name, state in ("minimal", "new"), ("secrets", "existing"):
+            self.assertEqual(example(name)["ConfigMap/r-etcd-members"]["data"]["ETCD_INITIAL_CLUSTER_STATE"], state)
+
     def test_selectors_match_only_members(self):
         objects = example("operators")
         selectors = [

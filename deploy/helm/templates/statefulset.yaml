@@ -71,7 +71,7 @@ spec:
             {{- with .Values.restore.branch }}
             - {{ print "--branch=" . | quote }}
             {{- end }}
-            {{- if $secrets.backup }}
+            {{- if and $secrets.backup .Values.restore.encrypted }}
             - --backup-key-file=/etc/etcd/backup/{{ .Values.backup.encryption.filename }}
             {{- end }}
           {{- include "etcd.memberContainer" . | nindent 10 }}

@@ -22,10 +22,11 @@ spec:
           {{- if $secrets.root }}
           export ETCDCTL_USER=root ETCDCTL_PASSWORD="$(cat /etc/etcd/root/password)"
           {{- end }}
+          health() { etcdctl endpoint health --dial-timeout=30s --command-timeout=30s "$@"; }
           {{- if .Values.service.enabled }}
-          etcdctl endpoint health --command-timeout=30s --endpoints={{ include "etcd.serviceUrl" . }}
+          health --endpoints={{ include "etcd.serviceUrl" . }}
           {{- end }}
-          etcdctl endpoint health --command-timeout=30s --endpoints={{ $endpoints }}
+          health --endpoints={{ $endpoints }}
           etcdutl doctor --endpoints={{ $endpoints }}
       {{- with include "etcd.clientTls" . }}
       env: {{- include "etcd.env" . | trim | nindent 8 }}
