@@ -1,4 +1,7 @@
-{{- /* "helm test": root can read through the service and from each member, and the doctor asks for no action. */}}
+{{- /*
+"helm test": root can read through the service and from each member, and the doctor finds nothing critical. Its warnings
+(status 2) are only printed, because some of them outlast their cause by ten minutes.
+*/}}
 {{- $secrets := pick (include "etcd.secrets" . | fromYaml) "root" "client" }}
 {{- $endpoints := include "etcd.endpoints" . }}
 {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" -}}
@@ -27,7 +30,7 @@ spec:
           health --endpoints={{ include "etcd.serviceUrl" . }}
           {{- end }}
           health --endpoints={{ $endpoints }}
-          etcdutl doctor --endpoints={{ $endpoints }}
+          etcdutl doctor --endpoints={{ $endpoints }} || [ $? = 2 ]
       {{- with include "etcd.clientTls" . }}
       env: {{- include "etcd.env" . | trim | nindent 8 }}
       {{- end }}
