@@ -103,6 +103,11 @@ class ExamplesTest(unittest.TestCase):
         entry = f"{own['ETCD_NAME']}={own['ETCD_INITIAL_ADVERTISE_PEER_URLS']}"
         self.assertEqual(members.split(","), [entry.replace("$(POD_NAME)", f"r-etcd-{n}") for n in range(5)])
 
+    def test_the_hook_also_asks_the_pods_that_go(self):
+        arguments = containers(pods(example("minimal"))["Job"])[0]["args"]
+        urls = (f"http://r-etcd-{n}.r-etcd-headless.space.svc.cluster.local:2379" for n in range(5))
+        self.assertIn(f"--endpoints={','.join(urls)}", arguments)
+
     def test_members_that_expect_a_restore_never_found(self):
         for name, state in ("minimal", "new"), ("secrets", "existing"):
             self.assertEqual(example(name)["ConfigMap/r-etcd-members"]["data"]["ETCD_INITIAL_CLUSTER_STATE"], state)

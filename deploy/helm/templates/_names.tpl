@@ -81,11 +81,12 @@ annotations: {{- . | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{/* The client URL of each member. */}}
+{{/* Takes the root and a number of pods. The client URL of each of them. */}}
 {{- define "etcd.endpoints" -}}
-{{- range $ordinal := until (int .Values.replicaCount) }}
-{{- $pod := printf "%s-%d" (include "etcd.fullname" $) $ordinal }}
-{{- if $ordinal }},{{ end }}{{ include "etcd.url" (list $ "client" $pod) }}
+{{- $root := first . }}
+{{- range $ordinal := last . | int | until }}
+{{- $pod := printf "%s-%d" (include "etcd.fullname" $root) $ordinal }}
+{{- if $ordinal }},{{ end }}{{ include "etcd.url" (list $root "client" $pod) }}
 {{- end }}
 {{- end }}
 

@@ -3,7 +3,7 @@
 (status 2) are only printed, because some of them outlast their cause by ten minutes.
 */}}
 {{- $secrets := pick (include "etcd.secrets" . | fromYaml) "root" "client" }}
-{{- $endpoints := include "etcd.endpoints" . }}
+{{- $endpoints := include "etcd.endpoints" (list . .Values.replicaCount) }}
 {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" -}}
 apiVersion: v1
 kind: Pod

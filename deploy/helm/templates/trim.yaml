@@ -45,7 +45,8 @@ spec:
           command: [etcdutl, member, trim]
           args:
             - --keep={{ include "etcd.members" . }}
-            - --endpoints={{ include "etcd.endpoints" . }}
+            {{- /* Every pod that can exist: the cluster may serve although the members that stay are down. */}}
+            - --endpoints={{ include "etcd.endpoints" (list . 5) }}
             - --if-running
             - --wait=2m
             {{- if $secrets.root }}
