@@ -5,6 +5,8 @@ import dev.cairn.files.Directories;
 import dev.cairn.files.FileOwner;
 import dev.cairn.files.RegularFiles;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.repair.RepairFiles;
+import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.WorkProgress;
@@ -40,7 +42,10 @@ public final class EmptyDirectory {
         wal = LocalFiles.realWal(member, config.walDir().toAbsolutePath().normalize());
     }
 
-    /** Any file counts, even a damaged one. A server that has only waited leaves its lock and empty directories. */
+    /**
+     * Any file counts, even a damaged one. A server that has only waited leaves its lock, empty directories, and a
+     * record without a step.
+     */
     public boolean hasData() throws IOException {
         if (hasLog()) {
             return true;
@@ -48,8 +53,13 @@ public final class EmptyDirectory {
         if (Files.notExists(member)) {
             return false;
         }
+        RepairFiles repair = new RepairFiles(member, wal);
+        if (repair.load().step() != RepairRecord.Step.NONE) {
+            return true;
+        }
         try (Stream<Path> files = Files.walk(member, FileVisitOption.FOLLOW_LINKS)) {
-            return files.anyMatch(file -> !Files.isDirectory(file) && !file.equals(member.resolve("lock")));
+            return files.anyMatch(
+                    file -> !Files.isDirectory(file) && !file.equals(member.resolve("lock")) && !repair.isRecord(file));
         }
     }
 

@@ -5,6 +5,8 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.FoundingPlan;
 import dev.cairn.member.repair.Presence;
+import dev.cairn.member.repair.RepairFiles;
+import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.Survey;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
@@ -36,8 +38,8 @@ public final class ListedPeers implements AutoCloseable {
 
     public ListedPeers(ServerConfig config) throws IOException, StartException {
         // --initial-cluster-state=existing forbids an empty cluster, not a restored one.
-        FoundingPlan configured = FoundingPlan.of(config);
-        plan = new FoundingPlan(configured.self(), configured.members(), /* allowed= */ true);
+        RepairRecord record = new RepairFiles(config.memberDir(), config.walDir()).load();
+        plan = FoundingPlan.of(config).after(record.members()).allowing(true);
         PeerTls tls = PeerTls.of(config);
         loops = EventLoops.open();
         client = new PeerClient(new PeerNetwork(

@@ -52,9 +52,9 @@ public record FoundingPlan(Member self, List<Member> members, List<Member> witne
         return MemberIdentity.clusterId(members.stream().map(Member::id).toList());
     }
 
-    /** Returns this plan for a member that must not found a cluster. */
-    FoundingPlan forbidden() {
-        return new FoundingPlan(self, members, witnesses, false);
+    /** Returns this plan for a member that may found a cluster, or must not. */
+    public FoundingPlan allowing(boolean founds) {
+        return new FoundingPlan(self, members, witnesses, founds);
     }
 
     /** The listed members, and those of these others that are not listed. */
@@ -69,7 +69,7 @@ public record FoundingPlan(Member self, List<Member> members, List<Member> witne
      * have founded a cluster on that answer. If the present list is a majority of all, one of its members would know.
      * Otherwise they must answer themselves.
      */
-    FoundingPlan after(List<Member> earlier) {
+    public FoundingPlan after(List<Member> earlier) {
         List<Member> all = union(earlier);
         boolean isMajority = members.size() > all.size() / 2;
         return isMajority ? this : new FoundingPlan(self, members, all.subList(members.size(), all.size()), allowed);

@@ -305,7 +305,7 @@ public final class Supervisor implements Duty {
         if (roundNanos != null && nowNanos - roundNanos >= 0) {
             roundNanos = null;
             FoundingPlan plan = FoundingPlan.of(config);
-            survey = new Survey(seeking.wasRemoved() ? plan.forbidden() : plan.after(record.members()), transport);
+            survey = new Survey(seeking.wasRemoved() ? plan.allowing(false) : plan.after(record.members()), transport);
         }
         if (survey == null) {
             return advanceRound(transport, nowNanos);

@@ -74,7 +74,7 @@ class SurveyTest {
         assertWaits(plan, Obstacle.LISTS_DIFFER);
 
         answer(3, Presence.empty(plan(3, 3)));
-        assertWaits(plan.forbidden(), Obstacle.FOUNDS_NO_CLUSTER);
+        assertWaits(plan.allowing(false), Obstacle.FOUNDS_NO_CLUSTER);
         assertWaits(plan(1, 5), Obstacle.LISTS_DIFFER);
         assertThat(survey(plan))
                 .isEqualTo(new Outcome(
@@ -133,7 +133,7 @@ class SurveyTest {
         runs(3, plan.clusterId(), plan.members(), "3=c", false);
         assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
         assertThat(survey(plan).peerRuns()).isTrue();
-        assertThat(survey(plan.forbidden()).verdict()).isEqualTo(Verdict.ENTER);
+        assertThat(survey(plan.allowing(false)).verdict()).isEqualTo(Verdict.ENTER);
     }
 
     @Test
