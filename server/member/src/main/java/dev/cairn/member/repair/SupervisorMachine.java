@@ -89,6 +89,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * Starting      Failed         NO_DATA, or REMOVED without having asked        Seeking
+ * Unpublished   Failed         REMOVED, with no cause for a repair             Seeking
  * Serving, Damaged
  *               Failed         REMOVED without having asked                    Retired, for as long as the process runs
  * Asking, Removed
@@ -280,7 +281,11 @@ final class SupervisorMachine {
         if (isRemoved && (state instanceof Serving || state instanceof Damaged)) {
             return to(new Retired(), Do.STOP, Do.RECORD_REMOVAL, new Wait(Obstacle.RETIRED.with()));
         }
-        if (!(state instanceof Starting) || !(isRemoved || failed.fault() == Fault.NO_DATA)) {
+        // A learner that was removed before it had served has no directory IDs with which to ask for a repair.
+        boolean seeks = state instanceof Starting
+                ? isRemoved || failed.fault() == Fault.NO_DATA
+                : isRemoved && leftBehind(directory) == null;
+        if (!seeks) {
             return null;
         }
         if (!directory.blank() && directory.unfit() != null) {

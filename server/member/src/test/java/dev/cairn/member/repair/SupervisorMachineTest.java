@@ -181,6 +181,7 @@ class SupervisorMachineTest {
         assertThat(table.lines().filter(row -> row.matches(".*(Failed:.*(Seeking|Retired)|(Asking|Removed) Rejected).*")))
                 .containsExactlyInAnyOrder(
                         "Starting Failed: Asking Ended Seeking",
+                        "Unpublished Failed: Asking Ended Seeking",
                         "Serving Failed: Asking Ended Retired",
                         "Damaged Failed: Asking Ended Retired",
                         "Asking Rejected: Closed",
