@@ -2,11 +2,6 @@
 #
 #   docker compose -f deploy/compose/compose.yaml up --build
 #   etcdctl --endpoints=127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
-#
-# Once the cluster runs, keep members that lack their volumes from founding an empty one:
-#
-#   echo ETCD_INITIAL_CLUSTER_STATE=existing >>deploy/compose/.env
-#   docker compose -f deploy/compose/compose.yaml up --detach
 name: cairn
 
 x-member: &member
@@ -28,10 +23,9 @@ x-cluster: &cluster
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: infra1=http://infra1:2380,infra2=http://infra2:2380,infra3=http://infra3:2380
   ETCD_INITIAL_CLUSTER_TOKEN: etcd-cluster-1
-  ETCD_AUTO_REPAIR: "true"
-  # A container never starts without its named volume, so an empty directory is a new volume.
-  ETCD_REPAIR_EMPTY_DATA_DIR: "true"
-  ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
+  # A member with an empty volume founds, joins or repairs, as its peers' answers require. That is safe, because a
+  # container never starts without its named volume.
+  ETCD_AUTO_JOIN: "true"
 
 services:
   infra1:

@@ -1,8 +1,5 @@
 # A cluster of three members. Clients connect to etcd-client:2379. Members find each other by the DNS names of the
-# headless service. README.md in this directory has the runbooks. Once the cluster runs, keep members that lack their
-# volumes from founding an empty one:
-#
-#   kubectl create configmap etcd-founded --from-literal=state=existing
+# headless service. README.md in this directory has the runbooks.
 apiVersion: v1
 kind: Service
 metadata:
@@ -127,20 +124,10 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --initial-cluster=etcd-0=http://etcd-0.etcd.$(POD_NAMESPACE).svc:2380,etcd-1=http://etcd-1.etcd.$(POD_NAMESPACE).svc:2380,etcd-2=http://etcd-2.etcd.$(POD_NAMESPACE).svc:2380
             - --initial-cluster-token=etcd-cluster-1
-            # After a lost quorum, all members but one join at once. This is enough for five.
-            - --max-learners=4
-            # A member whose volume is damaged or new has itself replaced: docs/concepts/recovery.md.
-            - --auto-repair
-            # A pod never starts without its claim, so an empty directory is a new volume.
-            - --repair-empty-data-dir
+            # A member with an empty volume founds, joins or repairs, as its peers' answers require. That is safe,
+            # because a pod never starts without its claim.
+            - --auto-join
           env:
-            # Without the config map, the state is "new".
-            - name: ETCD_INITIAL_CLUSTER_STATE
-              valueFrom:
-                configMapKeyRef:
-                  name: etcd-founded
-                  key: state
-                  optional: true
             - name: POD_NAME
               valueFrom:
                 fieldRef:
@@ -156,8 +143,8 @@ spec:
               containerPort: 2380
             - name: metrics
               containerPort: 2381
-          # A member is alive once it has opened its data, even while it waits for a quorum, and while it waits for its
-          # repair. It then serves only the metrics port.
+          # A member is alive once it has opened its data, even while it waits for a quorum, and while it waits to join
+          # or for its repair. It then serves only the metrics port.
           startupProbe:
             httpGet:
               path: /livez

@@ -1,34 +1,49 @@
-"""Goal: the compose file and the stateful set form clusters, and the compose file does so only once.
+"""Goal: the compose file forms a cluster that survives restarts and a lost volume, and never forms a second one.
 
-Method: podman runs three containers with their settings. The containers share one network, so each member has a
+Method: podman runs three containers with its settings. The containers share one network, so each member has a
 loopback address in place of 0.0.0.0, and its name resolves to that address.
 """
 
 import json
-import re
-import shutil
-from pathlib import Path
 
-import yaml
-
-from containers import ADDRESSES, DEPLOY, ContainerTest, output
-from kubelet import pod_arguments
+from containers import ADDRESSES, DEPLOY, ContainerTest, output, page, wait_for
 
 
 class ClusterTest(ContainerTest):
-    def start_members(self, names, arguments):
-        hosts = [f"--add-host={name}:{address}" for name, address in zip(names, ADDRESSES, strict=True)]
-        return [
-            self.start(*hosts, *(word.replace("0.0.0.0", address) for word in words))
-            for words, address in zip(arguments, ADDRESSES, strict=True)
-        ]
+    def setUp(self):
+        super().setUp()
+        project = output("docker-compose", "--file", DEPLOY / "compose/compose.yaml", "config", "--format=json")
+        self.services = json.loads(project)["services"]
+        self.assertEqual(sum("build" in service for service in self.services.values()), 1)
 
-    def assert_survives_restarts(self, members, ready):
+    def start_member(self, number, *options):
+        hosts = [f"--add-host={name}:{address}" for name, address in zip(self.services, ADDRESSES, strict=True)]
+        words = service_arguments(list(self.services.values())[number])
+        return self.start(*hosts, *options, *(word.replace("0.0.0.0", ADDRESSES[number]) for word in words))
+
+    def remove_with_volume(self, member):
+        [volume] = [mount["Name"] for mount in member.inspect()["Mounts"] if mount["Type"] == "volume"]
+        member.remove()
+        output("podman", "volume", "rm", volume)
+
+    def assert_whole(self, members):
+        for number, member in enumerate(members):
+            member.await_page(health(number))
+            keys = member.etcdctl(f"--endpoints={ADDRESSES[number]}:2379", "get", "key", "--prefix", "-w", "json")
+            self.assertEqual(json.loads(keys)["count"], 6)
+            self.assertEqual(member.health_check().stdout.strip(), '{"health":"true","reason":""}')
+        # Uses the advertised URLs.
+        answers = members[0].etcdctl(f"--endpoints={ADDRESSES[0]}:2379", "endpoint", "health", "--cluster")
+        self.assertEqual(answers.count("is healthy"), 3)
+
+    def assert_waiting(self, members):
+        for member in members:
+            wait_for("a member that waits", lambda: "join: waiting" in member.log())
+        for number in range(len(members)):
+            self.assertIsNone(page(health(number)))
+
+    def restart_in_turn(self, members):
         """Stops and kills each member in turn, and writes while it is away."""
-        for member, address in zip(members, ADDRESSES):
-            member.await_page(ready.format(address))
-            self.assertEqual(member.execute("id", "-u"), "65532")
-            self.assertTrue(member.maps_class_cache())
         for turn in range(6):
             away, other = turn % 3, (turn + 1) % 3
             if turn < 3:
@@ -36,63 +51,35 @@ class ClusterTest(ContainerTest):
             else:
                 members[away].kill()
             # A write that reaches a dead leader is lost, so this waits for the next leader.
-            members[other].await_page(ready.format(ADDRESSES[other]))
+            members[other].await_page(health(other))
             members[other].etcdctl(f"--endpoints={ADDRESSES[other]}:2379", "put", f"key{turn}", "value")
-            members[away].start().await_page(ready.format(ADDRESSES[away]))
-        for member, address in zip(members, ADDRESSES):
-            keys = member.etcdctl(f"--endpoints={address}:2379", "get", "key", "--prefix", "-w", "json")
-            self.assertEqual(json.loads(keys)["count"], 6)
-            self.assertEqual(member.health_check().stdout.strip(), '{"health":"true","reason":""}')
-        # Uses the advertised URLs.
-        health = members[0].etcdctl(f"--endpoints={ADDRESSES[0]}:2379", "endpoint", "health", "--cluster")
-        self.assertEqual(health.count("is healthy"), 3)
+            members[away].start().await_page(health(away))
 
-    def start_services(self):
-        """Docker Compose reads the file and its ".env"."""
-        project = output("docker-compose", "--file", self.directory / "compose.yaml", "config", "--format=json")
-        services = json.loads(project)["services"]
-        self.assertEqual(sum("build" in service for service in services.values()), 1)
-        return self.start_members(services, map(service_arguments, services.values()))
+    def test_keeps_its_data(self):
+        members = [self.start_member(number) for number in range(3)]
+        for number, member in enumerate(members):
+            member.await_page(health(number))
+            self.assertEqual(member.execute("id", "-u"), "65532")
+            self.assertTrue(member.maps_class_cache())
+        self.restart_in_turn(members)
+        self.assert_whole(members)
 
-    def test_compose_file(self):
-        text = Path(shutil.copy(DEPLOY / "compose/compose.yaml", self.directory)).read_text()
-        members = self.start_services()
-        self.assert_survives_restarts(members, "http://{}:2379/health")
-        for member in members:
-            member.kill()
+        self.remove_with_volume(members[1])
+        members[1] = self.start_member(1)
+        wait_for("the repair", lambda: "repair: finished" in members[1].log())
+        self.assert_whole(members)
 
-        (self.directory / ".env").write_text(re.search(r"echo (\S+) >>deploy/compose/.env", text)[1])
-        members = self.start_services()
-        members[0].await_page(f"http://{ADDRESSES[0]}:2379/health")
-        self.assertEqual(members[0].etcdctl(f"--endpoints={ADDRESSES[0]}:2379", "get", "key0"), "key0\nvalue")
-        for member in members:
-            member.kill()
+    def test_founds_only_with_all_members(self):
+        members = [self.start_member(number) for number in range(2)]
+        self.assert_waiting(members)
+        self.start_member(2).await_page(health(2))
 
-        for volume in output("podman", "volume", "ls", "--quiet").split():
-            output("podman", "volume", "rm", "--force", volume)
-        for member in self.start_services():
-            self.assertEqual(member.await_end(), 1)
-            self.assertIn("cannot fetch cluster info", member.log())
+    def test_founds_no_cluster_if_one_should_exist(self):
+        self.assert_waiting([self.start_member(i, "--env=ETCD_INITIAL_CLUSTER_STATE=existing") for i in range(3)])
 
-    def test_stateful_set(self):
-        documents = yaml.safe_load_all((DEPLOY / "kubernetes/etcd.yaml").read_text())
-        stateful_set = next(document for document in documents if document["kind"] == "StatefulSet")
-        spec = stateful_set["spec"]
-        pods = [f"{stateful_set['metadata']['name']}-{ordinal}" for ordinal in range(spec["replicas"])]
-        members = self.start_members(
-            [f"{pod}.{spec['serviceName']}.default.svc" for pod in pods],
-            [pod_arguments(pod, spec["template"]["spec"], {}, {"data": self.folder(pod)}) for pod in pods],
-        )
-        container = spec["template"]["spec"]["containers"][0]
-        ports = {port["name"]: port["containerPort"] for port in container["ports"]}
 
-        def url(probe):
-            get = container[probe]["httpGet"]
-            return f"http://{{}}:{ports[get['port']]}{get['path']}"
-
-        for probe in ("startupProbe", "livenessProbe"):
-            members[0].await_page(url(probe).format(ADDRESSES[0]))
-        self.assert_survives_restarts(members, url("readinessProbe"))
+def health(number):
+    return f"http://{ADDRESSES[number]}:2379/health"
 
 
 def service_arguments(service):

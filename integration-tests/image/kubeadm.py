@@ -32,6 +32,11 @@ def static_pod(root, name, address):
     return yaml.safe_load(text.replace(PLACEHOLDER, address))["spec"]
 
 
+def with_flags(command, flags):
+    kept = [word for word in command if word.split("=")[0].removeprefix("--") not in flags]
+    return kept + [f"--{name}={value}" for name, value in flags.items()]
+
+
 def run_arguments(pod, root):
     """The arguments of "podman run" for a static pod on the node with this root."""
     container = pod["containers"][0]

@@ -1,6 +1,12 @@
-"""The commands that the pages of the manual print."""
+"""The commands that the pages of the manual print.
+
+For tests in shell, "pages.py PAGE DIRECTORY" writes block N of each section of a deployment's page to the file
+"page/TITLE.N", and those of the runbooks to "runbooks/TITLE.N".
+"""
 
 import re
+import sys
+from pathlib import Path
 
 from containers import REPOSITORY
 
@@ -24,3 +30,16 @@ def read_runbooks(deployment):
 def join_blocks(blocks):
     """A script that ends at the first block that fails. "set -e" alone ignores a failure before "&&"."""
     return "\n[ $? = 0 ]\n".join(blocks)
+
+
+def write_blocks(sections, directory):
+    directory.mkdir(parents=True)
+    for title, blocks in sections.items():
+        for number, block in enumerate(blocks, 1):
+            (directory / f"{title}.{number}").write_text(block)
+
+
+if __name__ == "__main__":
+    source, target = map(Path, sys.argv[1:])
+    write_blocks(read_page(source), target / "page")
+    write_blocks(read_runbooks(source), target / "runbooks")

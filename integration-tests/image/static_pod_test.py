@@ -14,7 +14,6 @@ import yaml
 
 import kubeadm
 from containers import ADDRESSES, DEPLOY, ETCDCTL, IMAGE, REPOSITORY, Container, ContainerTest, wait_for, writing
-from control_plane import with_flags
 from pages import join_blocks, read_page, read_runbooks
 
 ETCD = REPOSITORY / "integration-tests/target/oracle/bin/v36/etcd"
@@ -110,7 +109,7 @@ class StaticPodTest(ContainerTest):
                      "listen-metrics-urls": f"http://{address}:2381",
                      "initial-cluster": ",".join(MEMBERS[:number + 1])}
             container = pod["containers"][0]
-            container.update(image=image, command=with_flags(container["command"], flags))
+            container.update(image=image, command=kubeadm.with_flags(container["command"], flags))
             node.manifest.parent.mkdir()
             (node.root / "etc/kubernetes/etcd.yaml").write_text(yaml.safe_dump({"spec": pod}))
             if number == 0:
