@@ -25,6 +25,7 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 )
 
 const (
@@ -136,12 +137,23 @@ func (c client) watch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	record("watch", start.Header.Revision)
-	for response := range c.Watch(ctx, logPrefix, clientv3.WithPrefix(), clientv3.WithRev(start.Header.Revision+1)) {
-		err = response.Err()
-		for _, event := range response.Events {
-			record("event", describe(event.Kv))
+	position := start.Header.Revision
+	record("watch", position)
+	for {
+		err = nil
+		for response := range c.Watch(ctx, logPrefix, clientv3.WithPrefix(), clientv3.WithRev(position+1)) {
+			err = response.Err()
+			for _, event := range response.Events {
+				record("event", describe(event.Kv))
+				position = event.Kv.ModRevision
+			}
 		}
+		// The library logs in before it reopens a stream, and gives up its watches if that login meets an election.
+		var refusal rpctypes.EtcdError
+		if !errors.As(err, &refusal) || refusal.Code() != codes.Unavailable {
+			break
+		}
+		log.Printf("watch: resuming after %v", err)
 	}
 	if errors.Is(err, rpctypes.ErrCompacted) {
 		record("ended", "COMPACTED")

@@ -1,0 +1,25 @@
+# life.bash adds the size, root's password, the bucket's URL and the point to restore.
+auth:
+  client:
+    secureTransport: true
+    enableAuthentication: true
+    existingSecret: life-client
+  peer:
+    secureTransport: true
+    existingSecret: life-peer
+
+# The intervals are short, so that a life has several full backups and compactions, and a step waits little.
+backup:
+  enabled: true
+  existingSecret: life-bucket
+  interval: 5m
+  uploadInterval: 5s
+autoCompactionRetention: 10m
+
+# Five members and a hook must fit a node with two cores.
+resources:
+  requests:
+    cpu: 250m
+    memory: 512Mi
+  limits:
+    memory: 512Mi
