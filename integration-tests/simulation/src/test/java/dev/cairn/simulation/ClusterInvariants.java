@@ -23,6 +23,7 @@ import java.util.function.LongSupplier;
  *   <li>Commitment: all members that know an index to be committed have the same entry there.
  *   <li>A leader commits only an entry of its own term that is on the disks of a quorum.
  *   <li>State machine safety: at each index, all members have applied the same changes to their stores.
+ *   <li>An entry that a leader reads back from its files is the committed one, and so is its predecessor.
  * </ul>
  */
 final class ClusterInvariants {
@@ -50,6 +51,7 @@ final class ClusterInvariants {
     private final Set<Long> removed = new HashSet<>();
     private final LongSupplier now;
     private long knownCommit;
+    private int readPastReplaced;
 
     ClusterInvariants(LongSupplier now) {
         this.now = now;
@@ -152,6 +154,31 @@ final class ClusterInvariants {
             }
             before = entry.term();
         }
+    }
+
+    /**
+     * Called when a leader sends entries that its memory has dropped. It has applied them, so they are committed.
+     *
+     * @param termBefore the term that it names for the entry before them
+     */
+    void readsBack(long member, long termBefore, List<Entry> read) {
+        long before = termBefore;
+        for (Entry entry : read) {
+            Committed there = committed.get(entry.index());
+            Known expected = there == null ? null : entries.get(new Place(there.entryTerm(), entry.index()));
+            Known found = new Known(entry, before);
+            if (!found.equals(expected)) {
+                throw new AssertionError("read back: " + Long.toHexString(member) + " has read " + found
+                        + " from its files, but the log has " + expected);
+            }
+            readPastReplaced += diskOf(member).hasReplaced(entry.index()) ? 1 : 0;
+            before = entry.term();
+        }
+    }
+
+    /** How many entries were read back from files that also hold a replaced entry with that index. */
+    int readPastReplaced() {
+        return readPastReplaced;
     }
 
     /** Called when a member knows that this entry is committed. */

@@ -8,8 +8,10 @@ import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -27,6 +29,9 @@ final class DurableState {
     /** The indexes of the changes of the membership. Raft allows one at a time. */
     private final TreeSet<Long> changes = new TreeSet<>();
 
+    /** The indexes at which a later term has replaced an entry. The files have both. */
+    private final Set<Long> replaced = new HashSet<>();
+
     private long term;
     private long vote;
 
@@ -40,6 +45,10 @@ final class DurableState {
 
     boolean holds(long index, long entryTerm) {
         return index < terms.firstKey() || terms.getOrDefault(index, -1L) == entryTerm;
+    }
+
+    boolean hasReplaced(long index) {
+        return replaced.contains(index);
     }
 
     /** The log has reported this append as durable. */
@@ -59,6 +68,7 @@ final class DurableState {
     private void add(List<Entry> entries) {
         if (!entries.isEmpty()) {
             long first = entries.get(0).index();
+            replaced.addAll(terms.tailMap(first).keySet());
             terms.tailMap(first).clear();
             invariants.appends(member, terms.getOrDefault(first - 1, 0L), entries);
             changes.tailSet(first).clear();

@@ -11,6 +11,7 @@ import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.EventListener;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
@@ -50,6 +51,7 @@ final class MemberChecks {
     private final StatusBoard status;
     private final Lessor lessor;
     private final DurableState durable;
+    private final MemoryRaftStorage log;
     private final List<QueueView> queues;
 
     /** For each member, when it sent the latest response that has reached this one in the term of the response. */
@@ -78,6 +80,7 @@ final class MemberChecks {
         random = scheduler.random().split();
         id = machine.id();
         store = boot.store();
+        log = boot.raftStorage();
         Replication replication = core.replication();
         status = replication.status();
         queues = List.of(
@@ -227,9 +230,18 @@ final class MemberChecks {
             return;
         }
         durable.sends(message);
+        if (isReadBack(message)) {
+            long inMemory = log.firstIndex();
+            invariants.readsBack(id, message.logTerm(), message.entries().stream().filter(entry -> entry.index() < inMemory).toList());
+        }
         if (message.type() == MessageType.READ_INDEX_RESP) {
             invariants.grantsRead(message.to(), confirmedAt());
         }
+    }
+
+    /** Whether the message has entries that only the files of the log still have. */
+    boolean isReadBack(Message message) {
+        return message.type() == MessageType.APP && message.index() + 1 < log.firstIndex();
     }
 
     void receives(Message message, long sentAt) {

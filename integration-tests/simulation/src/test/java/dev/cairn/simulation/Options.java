@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
  *
  * @param drift by which fraction a clock may run fast or slow
  * @param snapshots whether members keep only a short part of their logs, so that slow members receive a snapshot
+ * @param readsBack whether members keep so few entries in memory that they serve followers from their files
  * @param smallPercent the share of the {@link DrawnLimits} that are small
  * @param compacts whether the history of keys is compacted
  * @param checkpoints whether leaders record the remaining TTL of leases, each second
@@ -32,6 +33,7 @@ record Options(
         double drift,
         boolean preVote,
         boolean snapshots,
+        boolean readsBack,
         int smallPercent,
         boolean compacts,
         boolean checkpoints,
@@ -60,7 +62,7 @@ record Options(
                 "--election-timeout=" + ELECTION_NANOS / 1_000_000,
                 "--pre-vote=" + preVote,
                 "--snapshot-count=" + (snapshots ? ENTRIES_BETWEEN_SNAPSHOTS : EVERY_ENTRY),
-                "--snapshot-catchup-entries=" + (varies ? usual : snapshots ? FEW_ENTRIES : EVERY_ENTRY),
+                "--snapshot-catchup-entries=" + (varies || readsBack ? usual : snapshots ? FEW_ENTRIES : EVERY_ENTRY),
                 "--max-snapshots=2",
                 "--max-wals=2",
                 "--max-learners=2",
@@ -94,6 +96,7 @@ record Options(
                 random.nextBoolean() ? 0 : 0.05,
                 random.nextInt(4) != 0,
                 random.nextBoolean(),
+                false,
                 smallPercent(random),
                 random.nextInt(3) != 0,
                 random.nextInt(5) == 0,
@@ -113,10 +116,29 @@ record Options(
                 0,
                 random.nextInt(3) == 0,
                 random.nextInt(4) == 0,
+                false,
                 smallPercent(random),
                 false,
                 false,
                 FaultMix.storm(random),
+                Workload.draw(random),
+                ExtraLoad.NONE);
+    }
+
+    /** A cluster for {@link ReturningLeaders}. In half of the runs, few other faults interrupt their steps. */
+    static Options forReturningLeaders(SplittableRandom random) {
+        return new Options(
+                random.nextInt(4) == 0 ? 5 : 3,
+                false,
+                syncNanosMax(random),
+                0,
+                true,
+                random.nextInt(4) == 0,
+                true,
+                smallPercent(random),
+                random.nextBoolean(),
+                false,
+                FaultMix.draw(random, random.nextBoolean()),
                 Workload.draw(random),
                 ExtraLoad.NONE);
     }
@@ -130,6 +152,7 @@ record Options(
                 0,
                 random.nextInt(4) != 0,
                 random.nextBoolean(),
+                false,
                 smallPercent(random),
                 random.nextBoolean(),
                 false,
@@ -147,6 +170,7 @@ record Options(
                 0,
                 true,
                 true,
+                false,
                 0,
                 false,
                 false,

@@ -29,6 +29,11 @@ class PlantedBug {
         return List.of(message);
     }
 
+    /** The message that a leader makes of the entries in its files, instead of the given one. */
+    Message onReadBack(Message append) {
+        return append;
+    }
+
     /** The hard state that a member reads when it restarts. */
     HardState onRestart(HardState found) {
         return found;

@@ -193,6 +193,30 @@ enum PlantedBugs {
         }
     }),
 
+    /** A leader reads the first entry with the wanted index from its files, although a later term has replaced it. */
+    REPLACED_ENTRY_READ_BACK("read back", () -> new PlantedBug() {
+        private final Map<Long, Map<Long, Entry>> firstWritten = new HashMap<>();
+
+        @Override
+        void onDurable(SimProcess process, List<Entry> entries) {
+            entries.forEach(entry -> filesOf(process.member().id()).putIfAbsent(entry.index(), entry));
+        }
+
+        @Override
+        Message onReadBack(Message append) {
+            Map<Long, Entry> files = filesOf(append.from());
+            return append.toBuilder()
+                    .entries(append.entries().stream()
+                            .map(entry -> files.getOrDefault(entry.index(), entry))
+                            .toList())
+                    .build();
+        }
+
+        private Map<Long, Entry> filesOf(long member) {
+            return firstWritten.computeIfAbsent(member, id -> new HashMap<>());
+        }
+    }),
+
     /** A leader that was paused ends leases that its successor has renewed. */
     LEASE_ENDED_BY_DEPOSED_LEADER("lease ends early", () -> new PlantedBug() {
         @Override
@@ -343,6 +367,9 @@ enum PlantedBugs {
     Simulation.Scenario scenario() {
         if (compareTo(SERVED_DIRECTORY_REPLACED) >= 0) {
             return Simulation.Scenario.MISHAPS;
+        }
+        if (this == REPLACED_ENTRY_READ_BACK) {
+            return Simulation.Scenario.RETURNS;
         }
         int order = compareTo(LEASE_ENDED_BY_DEPOSED_LEADER);
         return order < 0

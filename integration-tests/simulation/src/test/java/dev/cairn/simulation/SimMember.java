@@ -72,7 +72,8 @@ final class SimMember {
         this.clock = clock;
         wallClock = new WallClock(scheduler::now);
         DrawnLimits drawn = new DrawnLimits(diskRandom.split(), world.options().smallPercent());
-        limits = consistent(drawn.draw(MemberLimits.of(config)));
+        MemberLimits usual = consistent(drawn.draw(MemberLimits.of(config)));
+        limits = world.options().readsBack() ? withShortLog(usual) : usual;
         bootstrap = new SimBootstrap(world, this, clusterId, first);
         volume = new SimVolume(world, this, drawn, diskRandom, syncNanos);
         port = new SimPeerPort(world, this);
@@ -86,6 +87,12 @@ final class SimMember {
                 Math.min(loops.proposalsMax(), loops.applyLagMax()), loops.proposalBytesMax() / REVOCATION_BYTES);
         int round = (int) Math.min(drawn.leases().revocationsPerRound(), fitting);
         return Records.with(drawn, "leases", Records.with(drawn.leases(), "revocationsPerRound", round));
+    }
+
+    /** Entries leave the memory as soon as they are applied. */
+    private static MemberLimits withShortLog(MemberLimits usual) {
+        LoopLimits loops = Records.with(usual.loops(), "newestBytesMax", 1L);
+        return Records.with(usual, "loops", Records.with(loops, "compactEveryEntries", 1L));
     }
 
     /** The ID of its current member. */

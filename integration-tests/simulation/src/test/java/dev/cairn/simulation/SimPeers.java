@@ -28,7 +28,10 @@ final class SimPeers implements MemberEnvironment.Peers {
     }
 
     @Override
-    public void send(List<Message> messages) {
+    public void send(List<Message> ready) {
+        List<Message> messages = ready.stream()
+                .map(message -> process.checks.isReadBack(message) ? world.bug().onReadBack(message) : message)
+                .toList();
         messages.forEach(this::checkRemembered);
         messages.forEach(process.checks::sends);
         List<Message> others = new ArrayList<>(messages);

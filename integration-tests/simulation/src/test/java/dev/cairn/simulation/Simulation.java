@@ -70,6 +70,7 @@ final class Simulation {
     private final Reconfigurations operator;
     private final World world;
     private final @Nullable DiskFaults diskFaults;
+    private @Nullable ReturningLeaders returns;
     private final long clusterId;
     private final Administrator administrator;
     private int compactions;
@@ -91,14 +92,16 @@ final class Simulation {
         ANY,
         /** Elections occur all the time. */
         STORM,
+        /** Deposed leaders lead again, and serve followers from their files: see {@link ReturningLeaders}. */
+        RETURNS,
         /** Members lose their data, and repair themselves. */
         LOSSES,
         /** Two faults or slips of an operator: a {@link MishapRun}, in place of this class. */
         MISHAPS;
 
-        /** A scenario without losses; every fourth one has constant elections. */
+        /** A scenario without losses; every fourth one has constant elections, and every eighth returning leaders. */
         static Scenario of(long seed) {
-            return seed % 4 == 0 ? STORM : ANY;
+            return seed % 4 == 0 ? STORM : Math.floorMod(seed, 8) == 7 ? RETURNS : ANY;
         }
     }
 
@@ -113,6 +116,8 @@ final class Simulation {
         Losses losses = scenario == Scenario.LOSSES ? Losses.draw(random) : null;
         if (losses != null) {
             options = Options.forLosses(random, losses);
+        } else if (scenario == Scenario.RETURNS) {
+            options = Options.forReturningLeaders(random);
         } else {
             options = scenario == Scenario.STORM ? Options.storm(random) : Options.draw(random, ExtraLoad.draw(seed));
         }
@@ -298,6 +303,8 @@ final class Simulation {
      * @param losses the number of power cuts in which a disk lost data
      * @param changes the number of acknowledged membership changes
      * @param snapshots the number of stores that members received
+     * @param readPastReplaced the number of entries that leaders have read from files which also hold a replaced one
+     *     with that index
      * @param compactions the number of acknowledged compactions
      * @param renewals the number of acknowledged renewals
      * @param locks how often the lock was taken
@@ -319,6 +326,7 @@ final class Simulation {
             long losses,
             int changes,
             int snapshots,
+            int readPastReplaced,
             int compactions,
             int renewals,
             int locks,
@@ -396,6 +404,10 @@ final class Simulation {
         faults.start();
         if (diskFaults != null) {
             diskFaults.start();
+        }
+        if (options.readsBack()) {
+            returns = new ReturningLeaders(this, world);
+            returns.start();
         }
     }
 
@@ -535,6 +547,7 @@ final class Simulation {
                         .sum(),
                 operator.made(),
                 network.snapshots(),
+                invariants.readPastReplaced(),
                 compactions,
                 leases.renewals(),
                 leases.locks(),
@@ -591,6 +604,9 @@ final class Simulation {
         faults.stop();
         if (diskFaults != null) {
             diskFaults.stop();
+        }
+        if (returns != null) {
+            returns.stop();
         }
         operator.stop();
         administrator.stop();

@@ -56,6 +56,7 @@ class SimulationTest {
         assertThat(outcomes).anyMatch(outcome -> outcome.losses() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.changes() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.snapshots() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.readPastReplaced() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.compactions() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.refusals() > 0);
         assertThat(outcomes).anyMatch(outcome -> outcome.alarms() > 0);
