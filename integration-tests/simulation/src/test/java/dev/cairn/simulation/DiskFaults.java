@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * <p>It stays within what directory IDs promise: a quorum never loses its memory at once, and the members that keep
  * theirs have heard of the directory that is lost.
  */
-final class DiskFaults {
+final class DiskFaults implements MembershipFaults {
     private static final long SECOND = 1_000_000_000L;
 
     /** A member pauses ever longer between its repairs. */
@@ -57,12 +57,14 @@ final class DiskFaults {
         this.losses = losses;
     }
 
-    void start() {
+    @Override
+    public void start() {
         beyondQuorum = false;
         next(round);
     }
 
-    void stop() {
+    @Override
+    public void stop() {
         round++;
     }
 
@@ -70,14 +72,14 @@ final class DiskFaults {
         return List.copyOf(happened);
     }
 
-    /** Whether every machine runs a member that serves in its role. */
-    boolean isWhole() {
+    @Override
+    public boolean isWhole() {
         ailing.keySet().removeIf(SimMember::isWhole);
         return simulation.members().stream().allMatch(SimMember::isWhole);
     }
 
-    /** Whether more voters have been lost than the cluster tolerates. */
-    boolean isBeyondQuorum() {
+    @Override
+    public boolean isBeyondQuorum() {
         return beyondQuorum;
     }
 

@@ -57,17 +57,17 @@ final class LeaseLedger {
 
     private final SimScheduler scheduler;
     private final Options options;
-    private final ClusterInvariants invariants;
+    private final Clusters clusters;
     private final KeyJournal journal;
     private final TreeMap<Long, Lease> leases = new TreeMap<>();
     private final List<Lease> granted = new ArrayList<>();
     private int renewals;
     private int locks;
 
-    LeaseLedger(SimScheduler scheduler, Options options, ClusterInvariants invariants, KeyJournal journal) {
+    LeaseLedger(SimScheduler scheduler, Options options, Clusters clusters, KeyJournal journal) {
         this.scheduler = scheduler;
         this.options = options;
-        this.invariants = invariants;
+        this.clusters = clusters;
         this.journal = journal;
     }
 
@@ -197,7 +197,7 @@ final class LeaseLedger {
         if (journal.hasKeysOn(id)) {
             throw new AssertionError("leases: keys outlive lease " + id);
         }
-        long led = lease.endedAt - invariants.electedAt(term);
+        long led = lease.endedAt - clusters.serving().electedAt(term);
         long owed = GRACE_NANOS + (options.checkpoints() ? 0 : lease.ttlNanos);
         if (!lease.revoked && term > lease.term && led < options.shortest(owed)) {
             throw new AssertionError(
@@ -207,7 +207,7 @@ final class LeaseLedger {
 
     /** @param quietSince since when there are no faults, no requests and no uncommitted entries of requests */
     void checkEnded(long quietSince) {
-        long since = Math.max(quietSince, invariants.lastElectionAt());
+        long since = Math.max(quietSince, clusters.serving().lastElectionAt());
         for (Lease lease : granted) {
             if (lease.endedAt == NEVER && scheduler.now() > since + options.longest(lease.ttlNanos + LATE_NANOS)) {
                 throw new AssertionError("leases: " + lease.id + " does not end, although nobody renews it");

@@ -44,6 +44,7 @@ final class MemberChecks {
     private final SplittableRandom random;
     private final SimScheduler scheduler;
     private final ClusterInvariants invariants;
+    private final StateModel model;
     private final SimMember machine;
     private final long id;
     private final MemberCore core;
@@ -76,7 +77,8 @@ final class MemberChecks {
         this.machine = machine;
         this.core = core;
         scheduler = world.scheduler();
-        invariants = world.invariants();
+        invariants = world.clusters().invariants(boot.identity().clusterId());
+        model = world.clusters().model(boot.identity().clusterId());
         random = scheduler.random().split();
         id = machine.id();
         store = boot.store();
@@ -141,7 +143,6 @@ final class MemberChecks {
         if (machine.volume().isRestored()) {
             return;
         }
-        StateModel model = world.model();
         model.compareRest(machine, core, index);
         model.compareKeys(machine, store, world.options().workload().keys(), random);
         model.compareLeases(machine, lessor, store.currentRevision());
@@ -152,16 +153,15 @@ final class MemberChecks {
 
     private void compareLeases() {
         if (isRunning()) {
-            world.model().compareLeases(machine, lessor, store.currentRevision());
+            model.compareLeases(machine, lessor, store.currentRevision());
         }
     }
 
     /** The changes of a flush are then in the frozen overlay, in the backend, or in both. */
     private void readDuringCommit() {
         if (isRunning() && !machine.volume().isRestored() && random.nextInt(WHOLE_ONE_IN) == 0) {
-            world.model()
-                    .compareCounts(machine, store, world.options().workload().keys(), random);
-            world.model().compareKeys(machine, store, world.options().workload().keys(), random);
+            model.compareCounts(machine, store, world.options().workload().keys(), random);
+            model.compareKeys(machine, store, world.options().workload().keys(), random);
         }
     }
 
@@ -173,7 +173,7 @@ final class MemberChecks {
     /** No request is open, and no lease is left. */
     void atRest() {
         compareWhole(status.appliedIndex());
-        world.model().compareRecords(machine, store);
+        model.compareRecords(machine, store);
         StateModel.inspect(machine, machine.storage().copyOfStore());
         if (lessor.heapBytes() != 0
                 || lessor.revocationBytes() != 0
@@ -311,12 +311,11 @@ final class MemberChecks {
         if (installed || random.nextInt(WHOLE_ONE_IN) == 0) {
             compareWhole(index);
         } else if (!machine.volume().isRestored()) {
-            world.model().compareRest(machine, core, index);
+            model.compareRest(machine, core, index);
             if (random.nextInt(LEASES_ONE_IN) == 0) {
-                world.model()
-                        .compareCounts(
+                model.compareCounts(
                                 machine, store, world.options().workload().keys(), random);
-                world.model().compareLeases(machine, lessor, store.currentRevision());
+                model.compareLeases(machine, lessor, store.currentRevision());
             }
         }
         if (installed || lessor.size() != leasesSeen.size()) {

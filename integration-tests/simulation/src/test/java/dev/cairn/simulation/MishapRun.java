@@ -135,7 +135,7 @@ final class MishapRun {
     }
 
     private boolean everReplaced() {
-        return founders.stream().anyMatch(founder -> world.invariants().isRemoved(founder.id()));
+        return founders.stream().anyMatch(founder -> world.clusters().serving().isRemoved(founder.id()));
     }
 
     private MishapRun(long seed, int schedule, boolean repairs, PlantedBug bug) {
@@ -153,24 +153,21 @@ final class MishapRun {
         }
         founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
         clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
-        ClusterInvariants invariants = new ClusterInvariants(scheduler::now);
         KeyJournal journal = new KeyJournal();
+        Clusters clusters = new Clusters(scheduler::now, journal);
+        clusters.serves(clusterId);
         world = new World(
                 scheduler,
                 new SimNetwork(scheduler, true, bug),
                 options,
-                invariants,
+                clusters,
                 journal,
-                new StateModel(journal),
-                new LeaseLedger(scheduler, options, invariants, journal),
+                new LeaseLedger(scheduler, options, clusters, journal),
                 bug,
                 new Metrics(),
                 founders,
                 losses,
-                url -> machines.stream()
-                        .filter(machine -> machine.url().equals(url))
-                        .findFirst()
-                        .orElseThrow(),
+                new Names(scheduler),
                 () -> true,
                 true,
                 keepsRaftsAssumptions());
@@ -302,7 +299,7 @@ final class MishapRun {
         scheduler.after(seconds * SECOND, "mishap", () -> {
             scheduler.note("mishap: " + mishap);
             interrupted |= machines.subList(0, founders.size()).stream()
-                    .anyMatch(machine -> world.invariants().isRemoved(machine.id())
+                    .anyMatch(machine -> world.clusters().serving().isRemoved(machine.id())
                             || (machine.id() != machine.address() && !machine.isWhole()));
             healed |= !interrupted && everReplaced() && mishap.equals(later().get(0));
             event.run();

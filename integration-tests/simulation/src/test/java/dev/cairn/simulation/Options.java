@@ -6,6 +6,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.membership.Member;
 import dev.cairn.simulation.plan.ExtraLoad;
 import dev.cairn.simulation.plan.FaultMix;
+import dev.cairn.simulation.plan.Joins;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.simulation.plan.Weights;
 import dev.cairn.simulation.plan.Workload;
@@ -179,6 +180,34 @@ record Options(
                 ExtraLoad.NONE);
     }
 
+    /** A cluster whose members have {@code --auto-join}. Its runs are long, so its clients do little but write and read. */
+    static Options forJoins(SplittableRandom random, Joins joins) {
+        return new Options(
+                joins.size(),
+                false,
+                syncNanosMax(random),
+                0,
+                true,
+                random.nextBoolean(),
+                false,
+                (int) Weights.oneOf(random, 0, 0, 0, 30),
+                false,
+                false,
+                FaultMix.draw(random, random.nextInt(3) == 0),
+                Workload.light(random),
+                ExtraLoad.NONE);
+    }
+
+    /** The flags of a member that founds, joins or restarts by itself. */
+    static List<String> joinFlags(Member member, List<Member> list) {
+        return List.of(
+                "--auto-join",
+                "--name=" + member.name(),
+                "--initial-cluster-token=" + Simulation.TOKEN,
+                "--initial-advertise-peer-urls=" + member.peerUrls().get(0),
+                initialCluster(list));
+    }
+
     /** The flags with which a member finds its peers when it has lost its files. */
     static List<String> repairFlags(
             boolean repairs, boolean repairsEmpty, String name, Member member, List<Member> founders) {
@@ -188,10 +217,13 @@ record Options(
                 "--name=" + name,
                 "--replica=" + name.equals("replica"),
                 "--initial-advertise-peer-urls=" + member.peerUrls().get(0),
-                founders.stream()
-                        .map(founder ->
-                                founder.name() + "=" + founder.peerUrls().get(0))
-                        .collect(Collectors.joining(",", "--initial-cluster=", "")));
+                initialCluster(founders));
+    }
+
+    private static String initialCluster(List<Member> members) {
+        return members.stream()
+                .map(member -> member.name() + "=" + member.peerUrls().get(0))
+                .collect(Collectors.joining(",", "--initial-cluster=", ""));
     }
 
     private static int smallPercent(SplittableRandom random) {

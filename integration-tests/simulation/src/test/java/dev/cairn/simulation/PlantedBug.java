@@ -1,5 +1,7 @@
 package dev.cairn.simulation;
 
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
@@ -130,6 +132,17 @@ class PlantedBug {
 
     /** Whether an empty directory is replaced wherever its peer URL leads. */
     boolean trustsAnyAddress() {
+        return false;
+    }
+
+    /** What a member with these flags takes for the answer at this URL; null stands for silence. */
+    @Nullable
+    Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
+        return answer;
+    }
+
+    /** Whether a member deletes its store instead of setting it aside. */
+    boolean deletesOldStore() {
         return false;
     }
 

@@ -1,10 +1,14 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.member.api.DamagedMemberException;
+import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.FoundingPlan;
+import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.Refusal;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.ReplaceRequest;
@@ -347,6 +351,37 @@ enum PlantedBugs {
         boolean trustsAnyAddress() {
             return true;
         }
+    }),
+
+    /** An empty member takes a peer that does not answer for an empty one. */
+    FOUNDS_ON_SILENCE("two clusters", () -> new PlantedBug() {
+        @Override
+        Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
+            return answer != null ? answer : agreement(config, List.of(url));
+        }
+    }),
+
+    /** An empty member takes any empty machine at a listed URL for the listed peer. */
+    FOUNDS_WITH_WHOEVER_ANSWERS("two clusters", () -> ignoringWhoAnswers(Presence.Kind.EMPTY)),
+
+    /** An empty member takes any cluster at a listed URL for its own. */
+    JOINS_WHOEVER_ANSWERS("unrelated cluster", () -> ignoringWhoAnswers(Presence.Kind.RUNS)),
+
+    /** An empty member founds its cluster with empty peers that have another list. */
+    FOUNDS_WITH_OTHER_LISTS("never empty with that list", () -> new PlantedBug() {
+        @Override
+        @Nullable
+        Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
+            return answer != null && answer.kind() == Presence.Kind.EMPTY ? agreement(config, answer.peerUrls()) : answer;
+        }
+    }),
+
+    /** A removed member that joins again deletes its old store. */
+    JOIN_DELETES_OLD_FILES("old files", () -> new PlantedBug() {
+        @Override
+        boolean deletesOldStore() {
+            return true;
+        }
     });
 
     private final String check;
@@ -365,6 +400,9 @@ enum PlantedBugs {
 
     /** Bugs of Raft depend on elections rather than on time. The bugs after the one of leases need losses. */
     Simulation.Scenario scenario() {
+        if (compareTo(FOUNDS_ON_SILENCE) >= 0) {
+            return Simulation.Scenario.JOINS;
+        }
         if (compareTo(SERVED_DIRECTORY_REPLACED) >= 0) {
             return Simulation.Scenario.MISHAPS;
         }
@@ -404,6 +442,28 @@ enum PlantedBugs {
             }
         }
         return 0;
+    }
+
+    /** The answer of an empty peer that has the same list as the member with these flags. */
+    private static Presence agreement(ServerConfig config, List<String> peerUrls) {
+        try {
+            return new Presence(Presence.Kind.EMPTY, peerUrls, FoundingPlan.of(config).clusterId(), List.of(), "", false);
+        } catch (StartException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static PlantedBug ignoringWhoAnswers(Presence.Kind kind) {
+        return new PlantedBug() {
+            @Override
+            @Nullable
+            Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
+                if (answer == null || answer.kind() != kind) {
+                    return answer;
+                }
+                return new Presence(kind, List.of(url), answer.clusterId(), answer.members(), answer.directoryIds(), answer.hasLeader());
+            }
+        };
     }
 
     private static PlantedBug withoutDirectoryIds() {

@@ -35,6 +35,7 @@ public final class Search {
         return switch ((int) (seed % 16)) {
             case 1 -> Simulation.Scenario.LOSSES;
             case 2 -> Simulation.Scenario.MISHAPS;
+            case 3, 5 -> Simulation.Scenario.JOINS;
             default -> Simulation.Scenario.of(seed);
         };
     }

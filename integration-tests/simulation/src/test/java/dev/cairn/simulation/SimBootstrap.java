@@ -5,17 +5,28 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.EmptiedDirectoryException;
+import dev.cairn.member.repair.FoundingPlan;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.mvcc.DamagedStoreException;
 import java.io.IOException;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /** Stands for the part of the server's start that decides whether a member founds, joins or restarts, and its ID. */
 final class SimBootstrap {
     private final World world;
     private final SimMember machine;
     private final Member first;
+
+    /** With {@code --auto-join}: the lists with which the machine has started empty. */
+    private final Set<List<Member>> lists = new HashSet<>();
+
+    /** With {@code --auto-join}: the first members of each cluster that the machine has founded. */
+    private final Set<List<Member>> foundings = new LinkedHashSet<>();
+
     private MemberIdentity identity;
 
     /** Whether a start on an empty disk founds the cluster. */
@@ -40,6 +51,9 @@ final class SimBootstrap {
 
     /** The peer URLs of the other members according to the flags. */
     List<String> configuredPeers() {
+        if (machine.config().autoJoin()) {
+            return List.copyOf(machine.config().initialPeerUrlsOfOthers());
+        }
         return world.founders().stream()
                 .filter(founder -> !founder.equals(first))
                 .flatMap(founder -> founder.peerUrls().stream())
@@ -70,10 +84,31 @@ final class SimBootstrap {
             machine.volume().remember("");
             return opened(storage.rejoin(machine.config(), machine.limits().loops(), record, world.bug()));
         }
+        if (record.step() == RepairRecord.Step.FOUNDING) {
+            foundings.add(record.members());
+            return opened(storage.found(machine.config(), machine.limits().loops(), record, world.bug()));
+        }
+        if (machine.config().autoJoin() && !storage.hasLog()) {
+            lists.add(FoundingPlan.of(machine.config()).members());
+            throw new EmptiedDirectoryException(List.of());
+        }
         if (world.mishaps() && !storage.hasLog()) {
             askPeers();
         }
         return open();
+    }
+
+    /** Checks that the machine has founded only clusters whose members have all been empty, with the same list. */
+    void checkFoundings() {
+        for (List<Member> founders : foundings) {
+            for (Member founder : founders) {
+                SimMember peer = world.machineAt(founder.peerUrls().get(0));
+                if (!peer.bootstrap().lists.contains(founders)) {
+                    throw new AssertionError("founding: " + machine + " has founded a cluster of " + founders.size()
+                            + ", but " + peer + " was never empty with that list");
+                }
+            }
+        }
     }
 
     private RecoveredState opened(RecoveredState state) {
@@ -84,7 +119,7 @@ final class SimBootstrap {
     /** As the server's start without a log. The other runs take the worst case, in which no peer responds. */
     private void askPeers() throws StartException {
         List<Member> running = configuredPeers().stream()
-                .map(url -> world.machineAt().apply(url).process())
+                .map(url -> world.machineAt(url).process())
                 .filter(Objects::nonNull)
                 .findFirst()
                 .map(peer -> peer.cluster.view().members())
@@ -103,7 +138,7 @@ final class SimBootstrap {
             throw new EmptiedDirectoryException(running);
         }
         // A twin does not get as far as the network.
-        if (world.machineAt().apply(machine.url()) != machine
+        if (world.machineAt(machine.url()) != machine
                 || (founds ? started && ownId == first.id() : own == null)) {
             throw new StartException("the cluster does not expect this member");
         }

@@ -191,7 +191,7 @@ final class SimEnvironment implements MemberEnvironment {
             process.checks.applied(index, term);
             process.services.applied();
             if (world.losses() != null) {
-                world.invariants().sees(process.cluster.view());
+                world.clusters().applied(process);
                 if (world.checked()) {
                     checkLearners();
                 }
@@ -199,17 +199,17 @@ final class SimEnvironment implements MemberEnvironment {
         };
     }
 
-    /** One voter is repaired at a time, and the replica never votes. */
+    /** One voter is repaired or joins at a time, and the replica never votes. */
     private void checkLearners() {
         int repairs = 0;
         for (Member member : process.cluster.view().members()) {
-            boolean replica = world.machineAt().apply(member.peerUrls().get(0)).isReplica();
+            boolean replica = world.machineAt(member.peerUrls().get(0)).isReplica();
             if (replica && !member.learner()) {
                 throw new AssertionError("repair: the replica has become a voter");
             }
             boolean isFounder = world.founders().stream().anyMatch(founder -> founder.hasAnyOf(member.peerUrls()));
-            if (isFounder && member.learner() && ++repairs > 1) {
-                throw new AssertionError("repair: two voters are repaired at once");
+            if ((isFounder || machine.config().autoJoin()) && member.learner() && ++repairs > 1) {
+                throw new AssertionError("repair: two voters are repaired or join at once");
             }
         }
     }

@@ -7,7 +7,6 @@ import dev.cairn.member.thread.Duty;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -86,20 +85,26 @@ final class SimHandshakes {
                     .toList();
             // A member that joins learns from these peers that it was removed.
             for (String url : urls.isEmpty() ? machine.bootstrap().configuredPeers() : urls) {
-                SimMember other = world.machineAt().apply(url);
-                SimProcess peer = other.process();
-                boolean answers = peer != null && peer != process && peer.isAwake();
-                if (answers
-                        && process.isAlive()
-                        && process.isAwake()
-                        && world.network().connects(machine.address(), other.address())) {
-                    meet(Objects.requireNonNull(peer).handshakes());
+                SimMember other = world.names().resolve(machine, url);
+                SimProcess peer = other == null ? null : other.process();
+                if (peer != null && connects(peer)) {
+                    meet(peer.handshakes());
                 }
             }
             if (process.isAlive()) {
                 dial();
             }
         });
+    }
+
+    /** The transport refuses a member of another cluster before it looks at anything else. */
+    private boolean connects(SimProcess peer) {
+        return peer != process
+                && peer.isAwake()
+                && process.isAlive()
+                && process.isAwake()
+                && world.network().connects(machine.address(), peer.member().address())
+                && peer.cluster.identity().clusterId() == process.cluster.identity().clusterId();
     }
 
     private void meet(SimHandshakes peer) {

@@ -32,7 +32,7 @@ final class SimHashes implements PeerHashes {
     }
 
     private @Nullable SimProcess peer(Member member) {
-        SimProcess peer = world.machineAt().apply(member.peerUrls().get(0)).process();
+        SimProcess peer = world.machineAt(member.peerUrls().get(0)).process();
         return peer != null
                         && peer.isAwake()
                         && world.network().isConnected(process.member().id(), member.id())

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimMember {
     private static final long REVOCATION_BYTES = 50;
+    private static final String NEW_LIST = "another --initial-cluster";
     private static final long REMOVED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long RESTART_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(700);
 
@@ -39,11 +40,15 @@ final class SimMember {
     private final Member first;
     private final VirtualClock clock;
     private final WallClock wallClock;
-    private final ServerConfig config;
     private final MemberLimits limits;
     private final SimBootstrap bootstrap;
     private final SimVolume volume;
     private final SimPeerPort port;
+
+    /** The flags of the current process, and those that the next one will read. */
+    private ServerConfig config;
+
+    private ServerConfig nextConfig;
     private @Nullable SimProcess process;
     private @Nullable SimSupervision supervision;
 
@@ -69,6 +74,7 @@ final class SimMember {
         bug = world.bug();
         this.first = first;
         this.config = config;
+        nextConfig = config;
         this.clock = clock;
         wallClock = new WallClock(scheduler::now);
         DrawnLimits drawn = new DrawnLimits(diskRandom.split(), world.options().smallPercent());
@@ -78,6 +84,7 @@ final class SimMember {
         volume = new SimVolume(world, this, drawn, diskRandom, syncNanos);
         port = new SimPeerPort(world, this);
         world.network().introduce(first.id(), port);
+        world.names().register(this);
     }
 
     /** As in a server, a round of revocations fits into the queue of proposals. Otherwise leases would end late. */
@@ -111,6 +118,16 @@ final class SimMember {
 
     ServerConfig config() {
         return config;
+    }
+
+    /** Changes the flags for later processes. */
+    void reconfigure(ServerConfig next) {
+        nextConfig = next;
+    }
+
+    /** Whether the current process has started with other peers than the next one would. */
+    boolean hasOutdatedFlags() {
+        return !config.initialPeerUrlsOfOthers().equals(nextConfig.initialPeerUrlsOfOthers());
     }
 
     MemberLimits limits() {
@@ -171,8 +188,9 @@ final class SimMember {
         return process != null || supervision != null;
     }
 
-    boolean runs(SimSupervision main) {
-        return supervision == main;
+    @Nullable
+    SimSupervision supervision() {
+        return supervision;
     }
 
     /** Whether clients can use the member. Without losses they may do so early, which is the harder test. */
@@ -192,6 +210,7 @@ final class SimMember {
             if (lives > 0) {
                 disk().restart();
             }
+            config = nextConfig;
             wallClock.boot();
             boolean spared = world.losses() != null && world.calm().getAsBoolean();
             if (lives > 0 && !spared && scheduler.random().nextInt(6) == 0) {
@@ -243,6 +262,7 @@ final class SimMember {
         world.network().join(id(), port);
         SimProcess started = new SimProcess(world, this, state);
         process = started;
+        volume.started();
         if (bug.disksLie()) {
             disk().lie();
         }
@@ -304,6 +324,8 @@ final class SimMember {
                 && (failure instanceof StartException
                         || failure instanceof IllegalStateException
                         || Damage.runbookFor(failure) != Runbook.MEMBER_DOWN);
+        // An empty member ends in order to read a new list.
+        expected |= failure instanceof StartException && String.valueOf(failure.getMessage()).contains(NEW_LIST);
         if (!disk().isCut() && !bug.tolerates(failure) && !expected) {
             throw new AssertionError(this + " failed", failure);
         }
@@ -319,7 +341,7 @@ final class SimMember {
         if (world.losses() != null) {
             int life = lives;
             scheduler.after(pauseNanos + scheduler.random().nextLong(RESTART_NANOS_MAX), "restart", () -> {
-                if (lives == life) {
+                if (lives == life && !removed) {
                     start();
                 }
             });
@@ -346,10 +368,16 @@ final class SimMember {
         end(nanos);
     }
 
-    /** The member learns from its peers that it was removed, and stops permanently. */
+    /** Stops the machine, because its member was removed or is not listed. No fault starts it again. */
     void retire() {
         removed = true;
         crash();
+    }
+
+    /** Starts a machine that was retired. */
+    void reinstate() {
+        removed = false;
+        start();
     }
 
     /** Pauses the process, as SIGSTOP does; its clock continues. */
@@ -361,6 +389,6 @@ final class SimMember {
 
     @Override
     public String toString() {
-        return "m" + Long.toHexString(address()).substring(0, 4);
+        return config.autoJoin() ? first.name() : "m" + Long.toHexString(address()).substring(0, 4);
     }
 }

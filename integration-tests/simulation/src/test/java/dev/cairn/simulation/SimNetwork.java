@@ -25,6 +25,9 @@ final class SimNetwork {
         static final Faults NONE = new Faults(0, 0, 0, 1);
     }
 
+    /** What a member presents with each of its messages. */
+    record Introduction(long clusterId, String directoryIds) {}
+
     /** The machine that receives a member's messages. */
     interface Host {
         /** The ID of its first member. Links belong to the machine, also when a repair has given it another ID. */
@@ -36,12 +39,12 @@ final class SimNetwork {
         /** Whether the member is running. */
         boolean isRunning();
 
-        /** The directory IDs that the member presents; null if it has none. */
+        /** What the member presents; null if it has no directory IDs. */
         @Nullable
-        String introduction();
+        Introduction introduction();
 
-        /** Whether the member takes this message from a sender that presents these directory IDs. */
-        boolean admits(Message message, @Nullable String introduction);
+        /** Whether the member takes this message from a sender that presents this. */
+        boolean admits(Message message, @Nullable Introduction introduction);
 
         /** @return false if the member is not running */
         boolean receive(Message message, long sentAt);
@@ -64,6 +67,7 @@ final class SimNetwork {
 
     private static final long LATENCY_MIN = 100_000;
     private static final long LATENCY_RANGE = 1_500_000;
+    private static final long LATE_CALL_RANGE = 15_000_000_000L;
     private static final long TRANSFER_RANGE = 300_000_000;
 
     private final SimScheduler scheduler;
@@ -73,6 +77,7 @@ final class SimNetwork {
     private final PlantedBug bug;
     private Faults faults = Faults.NONE;
     private Consumer<Message> listener = message -> {};
+    private int lateCallsPerMille;
     private long lost;
     private int snapshots;
     private boolean called;
@@ -161,9 +166,9 @@ final class SimNetwork {
     }
 
     private static boolean conflict(@Nullable Host one, Host other) {
-        String first = one == null ? null : one.introduction();
-        String second = other.introduction();
-        return first != null && second != null && DirectoryIds.conflict(first, second);
+        Introduction first = one == null ? null : one.introduction();
+        Introduction second = other.introduction();
+        return first != null && second != null && (first.clusterId() != second.clusterId() || DirectoryIds.conflict(first.directoryIds(), second.directoryIds()));
     }
 
     /** Transmits the messages of a member. */
@@ -179,12 +184,18 @@ final class SimNetwork {
     void call(long from, long to, Runnable arrival) {
         called = true;
         if (!chance(faults.lossPerMille())) {
-            links.send(address(from), address(to), delay(), false, () -> {
+            long late = chance(lateCallsPerMille) ? scheduler.random().nextLong(LATE_CALL_RANGE) : 0;
+            links.send(address(from), address(to), delay() + late, false, () -> {
                 if (!isCut(from, to)) {
                     arrival.run();
                 }
             });
         }
+    }
+
+    /** From now on, this share of the calls arrives up to many seconds late. */
+    void delayCalls(int perMille) {
+        lateCallsPerMille = perMille;
     }
 
     boolean hasCarriedCalls() {
@@ -196,7 +207,7 @@ final class SimNetwork {
         Message message = source.message();
         listener.accept(message);
         byte[] encoded = encode(message);
-        String introduction = introduction(from);
+        Introduction introduction = introduction(from);
         byte[] database;
         try (InputStream stream = source.open()) {
             database = stream.readAllBytes();
@@ -251,7 +262,7 @@ final class SimNetwork {
             return;
         }
         byte[] bytes = encode(message);
-        String introduction = introduction(from);
+        Introduction introduction = introduction(from);
         // Forwarded proposals are never duplicated, since a duplicate would be a second proposal, for etcd's members
         // too. In reality this does not happen: connections do not duplicate messages, and no member sends a proposal
         // twice.
@@ -269,12 +280,12 @@ final class SimNetwork {
         return chance(faults.slowPerMille()) ? delay + scheduler.random().nextLong(faults.slowNanosMax()) : delay;
     }
 
-    private @Nullable String introduction(long member) {
+    private @Nullable Introduction introduction(long member) {
         Host host = hosts.get(member);
         return host == null ? null : host.introduction();
     }
 
-    private void deliver(long from, long to, byte[] bytes, @Nullable String introduction, long sentAt) {
+    private void deliver(long from, long to, byte[] bytes, @Nullable Introduction introduction, long sentAt) {
         Message message = decode(bytes);
         Host host = hosts.get(to);
         if (isCut(from, to) || host == null || !host.admits(message, introduction)) {

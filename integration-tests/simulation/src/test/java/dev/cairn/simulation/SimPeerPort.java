@@ -27,12 +27,16 @@ final class SimPeerPort implements SimNetwork.Host {
 
     /** Stands for the token of a process. A twin has another one than the machine at its address. */
     String token() {
-        return (world.machineAt().apply(machine.url()) == machine ? "" : "twin of ") + machine.url();
+        return (world.machineAt(machine.url()) == machine ? "" : "twin of ") + machine.url();
     }
 
     /** Whether this machine finds the process with this token at the URL. */
     boolean reaches(String url, String process) {
-        SimPeerPort other = world.machineAt().apply(url).port();
+        SimMember found = world.names().resolve(machine, url);
+        if (found == null) {
+            return false;
+        }
+        SimPeerPort other = found.port();
         boolean connects = other == this || (other.dialled && world.network().connects(address(), other.address()));
         return (connects && other.token().equals(process)) || world.bug().trustsAnyAddress();
     }
@@ -53,20 +57,22 @@ final class SimPeerPort implements SimNetwork.Host {
     }
 
     @Override
-    public @Nullable String introduction() {
+    public SimNetwork.@Nullable Introduction introduction() {
         SimProcess process = machine.process();
-        return process == null || world.losses() == null
-                ? null
-                : process.handshakes().introduction();
+        if (process == null || world.losses() == null) {
+            return null;
+        }
+        return new SimNetwork.Introduction(process.cluster.identity().clusterId(), process.handshakes().introduction());
     }
 
     @Override
-    public boolean admits(Message message, @Nullable String introduction) {
+    public boolean admits(Message message, SimNetwork.@Nullable Introduction introduction) {
         SimProcess process = machine.process();
         return introduction == null
                 || (process != null
                         && message.to() == id()
-                        && process.handshakes().admits(message.from(), introduction));
+                        && process.cluster.identity().clusterId() == introduction.clusterId()
+&& process.handshakes().admits(message.from(), introduction.directoryIds()));
     }
 
     @Override

@@ -76,6 +76,7 @@ final class SimStorage {
     private final LongSupplier clock;
     private final BooleanSupplier copyFails;
     private final Recovery.Paths paths;
+    private final OldFiles oldFiles;
     private final List<MemoryBackend.Disk> contents = new ArrayList<>();
 
     /** The stores with a lower number are damaged. */
@@ -100,6 +101,7 @@ final class SimStorage {
         compactionBatch = (int) Weights.oneOf(random, 1, 2, 10, 100);
         compactionPauseNanos = Weights.oneOf(random, 1_000_000, 100_000_000);
         paths = new Recovery.Paths(root().resolve("wal"), root().resolve("snap"), root().resolve("lmdb"));
+        oldFiles = new OldFiles(root());
     }
 
     private Path root() {
@@ -108,6 +110,10 @@ final class SimStorage {
 
     PowerCutDisk disk() {
         return disk;
+    }
+
+    OldFiles oldFiles() {
+        return oldFiles;
     }
 
     private RepairFiles repairFiles() {
@@ -124,9 +130,12 @@ final class SimStorage {
             @Override
             public void setAside(boolean contained) throws IOException {
                 if (world.checked()
-                        && !world.invariants().isRemoved(machine.id())
+                        && !world.clusters().serving().isRemoved(machine.id())
                         && machine.volume().hasServed()) {
                     throw new AssertionError("repair: " + machine + " sets its files aside while it is a member");
+                }
+                if (world.bug().deletesOldStore()) {
+                    deleteNewStore(paths.lmdb());
                 }
                 if (!world.bug().keepsDamagedFiles()) {
                     super.setAside(contained);
@@ -137,6 +146,11 @@ final class SimStorage {
             @Override
             public void save(RepairRecord record) throws IOException {
                 super.save(world.bug().onRepairRecord(record));
+                // Without damage, a member that has a new ID must keep all files of the old one.
+                boolean hasNewId = record.step() == RepairRecord.Step.SETTING_ASIDE || record.step() == RepairRecord.Step.JOINING;
+                if (machine.config().autoJoin() && hasNewId) {
+                    oldFiles.giveUp();
+                }
             }
 
             @Override
@@ -209,6 +223,14 @@ final class SimStorage {
             repairFiles().deleteNewStore(Files.createDirectories(paths.lmdb()));
         }
         RecoveredState state = open(config, limits, record.identity(), List.of(), bug);
+        repairFiles().save(record.at(RepairRecord.Step.NONE));
+        return state;
+    }
+
+    /** Founds the cluster on which the empty members have agreed, as the server's start does. */
+    RecoveredState found(ServerConfig config, LoopLimits limits, RepairRecord record, PlantedBug bug)
+            throws IOException, StartException {
+        RecoveredState state = open(config, limits, record.identity(), record.members(), bug);
         repairFiles().save(record.at(RepairRecord.Step.NONE));
         return state;
     }

@@ -1,6 +1,7 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.repair.Obstacle;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.Repair;
 import dev.cairn.member.repair.ReplaceRequest;
@@ -12,24 +13,31 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The main thread of a process: runs the server's {@link Supervisor}, and carries its requests. */
 final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
     private static final long TIMEOUT_NANOS = 8_000_000_000L;
+    private static final long PRESENCE_TIMEOUT_NANOS = 3_000_000_000L;
 
     private final SimMember machine;
     private final World world;
     private final Supervisor supervisor;
     private final SimSlot slot;
 
+    /** Whether the peer port is open although no member runs. */
+    private boolean listening;
+
+    private long stallNanos;
+
     SimSupervision(SimMember machine, World world) {
         this.machine = machine;
         this.world = world;
         supervisor = new Supervisor(machine.config(), machine.storage().repairFiles(machine, world), this);
         slot = new SimSlot(
-                world.scheduler(), machine.clock(), machine + "main", () -> machine.runs(this), machine::exit);
+                world.scheduler(), machine.clock(), machine + "main", () -> machine.supervision() == this, machine::exit);
         slot.start(List.of(this));
     }
 
@@ -61,25 +69,21 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
                 process.published(),
                 process.removal,
                 process.failure,
-                () -> {},
+                () -> world.clusters().serves(process.cluster.identity().clusterId()),
                 machine::closeMember);
     }
 
     @Override
     public Supervisor.Pause pause(boolean listens) {
-        world.scheduler().note(machine + " waits for its repair");
+        world.scheduler().note(machine + " waits for its " + supervisor.activity());
         machine.pausedForRepair();
-        return new Supervisor.Pause(this, () -> {});
+        listening = listens;
+        return new Supervisor.Pause(this, () -> listening = false);
     }
 
     @Override
     public RepairMetrics metrics() {
         return world.metrics().repair;
-    }
-
-    @Override
-    public void presenceAt(String url, Consumer<@Nullable Presence> reply) {
-        throw new AssertionError("no simulated member has --auto-join");
     }
 
     @Override
@@ -92,36 +96,87 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         reply.accept(machine.port().reaches(url, process));
     }
 
-    /** A request may be served after its sender has given up, or has ended. */
     @Override
     public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply) {
-        SimMember peer = world.machineAt().apply(url);
+        SimMember peer = world.names().resolve(machine, url);
+        BiConsumer<SimMember, Consumer<@Nullable ReplaceResponse>> serve = (server, respond) -> {
+            SimProcess process = server.process();
+            if (process == null) {
+                respond.accept(null);
+            } else {
+                process.execute(() -> process.core.replacements().serve(request, member -> true, true, respond::accept));
+            }
+        };
+        call(peer, TIMEOUT_NANOS, serve, answer -> {
+            ReplaceResponse heard = answer == null ? null : world.bug().onAnswer(request, answer);
+            world.scheduler().note(machine + " hears from " + peer + " on " + request.mode() + ": " + text(heard));
+            reply.accept(heard);
+        });
+    }
+
+    @Override
+    public void presenceAt(String url, Consumer<@Nullable Presence> reply) {
+        call(world.names().resolve(machine, url), PRESENCE_TIMEOUT_NANOS, SimSupervision::presenceOf, answer -> {
+            slot.busyUntil(world.scheduler().now() + stallNanos);
+            stallNanos = 0;
+            reply.accept(world.bug().onPresence(machine.config(), url, answer));
+        });
+    }
+
+    private static void presenceOf(SimMember peer, Consumer<@Nullable Presence> respond) {
+        SimProcess process = peer.process();
+        SimSupervision main = peer.supervision();
+        if (process != null) {
+            process.execute(() -> respond.accept(process.core.replacements().presence()));
+        } else {
+            respond.accept(main != null && main.listening ? main.supervisor.presence() : null);
+        }
+    }
+
+    /**
+     * Carries a request and its answer. A request may be served after its sender has given up, or has ended.
+     *
+     * @param peer null if the URL leads nowhere
+     * @param serve responds with null if the peer refuses the connection
+     */
+    private <T> void call(
+            @Nullable SimMember peer,
+            long timeoutNanos,
+            BiConsumer<SimMember, Consumer<@Nullable T>> serve,
+            Consumer<@Nullable T> reply) {
         AtomicBoolean answered = new AtomicBoolean();
-        Consumer<@Nullable ReplaceResponse> once = answer -> {
-            if (!answered.getAndSet(true) && machine.runs(this)) {
-                world.scheduler().note(machine + " hears from " + peer + " on " + request.mode() + ": " + text(answer));
+        Consumer<@Nullable T> once = answer -> {
+            if (!answered.getAndSet(true) && machine.supervision() == this) {
                 reply.accept(answer);
             }
         };
-        world.scheduler().after(TIMEOUT_NANOS, "timeout", () -> once.accept(null));
-        world.network().call(machine.address(), peer.address(), () -> {
-            SimProcess process = peer.process();
-            if (process == null) {
+        world.scheduler().after(timeoutNanos, "timeout", () -> once.accept(null));
+        if (peer == null) {
+            return;
+        }
+        Consumer<@Nullable T> respond = answer -> {
+            if (answer == null) {
                 once.accept(null);
-                return;
+            } else {
+                world.network().call(peer.address(), machine.address(), () -> once.accept(answer));
             }
-            process.execute(() -> process.core
-                    .replacements()
-                    .serve(
-                            request,
-                            member -> true,
-                            true,
-                            answer -> world.network()
-                                    .call(
-                                            peer.address(),
-                                            machine.address(),
-                                            () -> once.accept(world.bug().onAnswer(request, answer)))));
-        });
+        };
+        world.network().call(machine.address(), peer.address(), () -> serve.accept(peer, respond));
+    }
+
+    /** The main thread stops for this long when it next hears of a peer. The peer port still answers. */
+    void stallAfterNextAnswer(long nanos) {
+        stallNanos = nanos;
+    }
+
+    /** Whether the member was removed while it served, and stays out until it is restarted. */
+    boolean isRetired() {
+        return listening && supervisor.waitingFor().contains(Obstacle.RETIRED.with().text());
+    }
+
+    /** Why no member runs, as the supervisor reports it. */
+    String waitingFor() {
+        return supervisor.waitingFor();
     }
 
     private static String text(@Nullable ReplaceResponse answer) {

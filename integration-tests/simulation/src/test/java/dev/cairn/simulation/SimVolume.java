@@ -35,6 +35,9 @@ final class SimVolume {
     /** Whether the disk was emptied or restored, and no member has served from it since. */
     private boolean forgot;
 
+    /** Whether a member has started on the disk. */
+    private boolean used;
+
     /** While an operator works on the disk, its syncs take no time. */
     private boolean offline;
 
@@ -69,6 +72,15 @@ final class SimVolume {
     /** Whether the disk has the directory ID of this member. */
     boolean remembers(long member) {
         return ("," + remembered).contains("," + Long.toHexString(member) + "=");
+    }
+
+    /** A member has started on the files. */
+    void started() {
+        used = true;
+    }
+
+    boolean hasRun() {
+        return used;
     }
 
     /** A member has begun to serve from the files. */
@@ -177,6 +189,17 @@ final class SimVolume {
         }
     }
 
+    /** Stops the machine for good, and returns the result of {@link OldFiles#check}. */
+    int checkOldFiles() {
+        machine.crash();
+        storage.disk().restart();
+        try {
+            return storage.oldFiles().check(machine);
+        } catch (IOException e) {
+            throw new AssertionError("cannot read the files of " + machine, e);
+        }
+    }
+
     private RestoredCluster restoredCluster() {
         return new RestoredCluster(machine.bootstrap().identity(), world.founders());
     }
@@ -184,12 +207,13 @@ final class SimVolume {
     /** Gives the machine an empty disk; see {@link SimBootstrap#reset}. */
     void replace(boolean withFirstId) {
         machine.crashFor(0);
-        world.invariants().forgets(machine.id());
-        world.invariants().forgets(machine.address());
+        world.clusters().forgets(machine.id());
+        world.clusters().forgets(machine.address());
         storage = newStorage();
         remembered = "";
         forgot = true;
         restored = false;
+        used = false;
         machine.bootstrap().reset(withFirstId);
     }
 

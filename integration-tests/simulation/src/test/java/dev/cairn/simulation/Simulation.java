@@ -8,6 +8,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.simulation.plan.ExtraLoad;
+import dev.cairn.simulation.plan.Joins;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.simulation.plan.Workload;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +47,7 @@ final class Simulation {
     private static final int REPAIRS_SECONDS_MAX = 300;
 
     private static final int HOPELESS_SECONDS = 20;
-    private static final String TOKEN = "simulation";
+    static final String TOKEN = "simulation";
 
     private final long seed;
     private final SimScheduler scheduler;
@@ -54,7 +56,6 @@ final class Simulation {
     /** The metrics are never read. The members share them to save time. */
     private final Metrics metrics = new Metrics();
 
-    private final ClusterInvariants invariants = new ClusterInvariants(this::now);
     private final SimNetwork network;
     private final TreeMap<Long, SimMember> members = new TreeMap<>(Long::compareUnsigned);
     private final TreeMap<Long, Boolean> slowDisks = new TreeMap<>();
@@ -62,6 +63,7 @@ final class Simulation {
     private final List<SimClient> clients = new ArrayList<>();
     private final List<Operation> history = new ArrayList<>();
     private final KeyJournal journal = new KeyJournal();
+    private final Clusters clusters = new Clusters(this::now, journal);
     private final LeaseLedger leases;
     private final List<LeaseHolder> holders = new ArrayList<>();
     private final List<ChangingWatchers> streams = new ArrayList<>();
@@ -70,6 +72,11 @@ final class Simulation {
     private final Reconfigurations operator;
     private final World world;
     private final @Nullable DiskFaults diskFaults;
+    private final @Nullable JoinFaults joinFaults;
+
+    /** The one of these two that the run has. */
+    private final @Nullable MembershipFaults membershipFaults;
+
     private @Nullable ReturningLeaders returns;
     private final long clusterId;
     private final Administrator administrator;
@@ -96,6 +103,8 @@ final class Simulation {
         RETURNS,
         /** Members lose their data, and repair themselves. */
         LOSSES,
+        /** Members have {@code --auto-join}, and their number changes: see {@link JoinFaults}. */
+        JOINS,
         /** Two faults or slips of an operator: a {@link MishapRun}, in place of this class. */
         MISHAPS;
 
@@ -114,7 +123,10 @@ final class Simulation {
         scheduler = new SimScheduler(seed, () -> {});
         random = scheduler.random();
         Losses losses = scenario == Scenario.LOSSES ? Losses.draw(random) : null;
-        if (losses != null) {
+        Joins joins = scenario == Scenario.JOINS ? Joins.draw(random) : null;
+        if (joins != null) {
+            options = Options.forJoins(random, joins);
+        } else if (losses != null) {
             options = Options.forLosses(random, losses);
         } else if (scenario == Scenario.RETURNS) {
             options = Options.forReturningLeaders(random);
@@ -122,30 +134,34 @@ final class Simulation {
             options = scenario == Scenario.STORM ? Options.storm(random) : Options.draw(random, ExtraLoad.draw(seed));
         }
         network = new SimNetwork(scheduler, options.faults().ordered(), bug);
-        leases = new LeaseLedger(scheduler, options, invariants, journal);
+        leases = new LeaseLedger(scheduler, options, clusters, journal);
         List<Member> founders = new ArrayList<>();
-        for (int i = 1; i <= options.members(); i++) {
+        for (int i = 1; i <= options.members() && joins == null; i++) {
             founders.add(member("m" + i, false));
         }
         founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
         clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
+        if (joins == null) {
+            clusters.serves(clusterId);
+        }
         world = new World(
                 scheduler,
                 network,
                 options,
-                invariants,
+                clusters,
                 journal,
-                new StateModel(journal),
                 leases,
                 bug,
                 metrics,
                 founders,
-                losses,
-                this::machineAt,
+                joins == null ? losses : new Losses(joins.size(), false, false, joins.beyondQuorum()),
+                new Names(scheduler),
                 () -> calm,
                 false,
                 true);
         diskFaults = losses == null ? null : new DiskFaults(this, scheduler, losses);
+        joinFaults = joins == null ? null : new JoinFaults(this, world, joins);
+        membershipFaults = joinFaults != null ? joinFaults : diskFaults;
         founders.forEach(this::newMember);
         Workload workload = options.workload();
         for (int i = 0; i < workload.clients(); i++) {
@@ -177,24 +193,25 @@ final class Simulation {
 
     /** Creates a machine for a member that founds the cluster or joins it. */
     SimMember newMember(Member member) {
-        SplittableRandom own = random.split();
-        double rate = 1 + (options.drift() == 0 ? 0 : (random.nextDouble() * 2 - 1) * options.drift());
-        VirtualClock clock = new VirtualClock(scheduler::now, rate, random.nextLong(1000 * SECOND));
-        List<String> flags = world.losses() == null
-                ? List.of()
-                : Options.repairFlags(
-                        true, true, member.learner() ? "replica" : member.name(), member, world.founders());
-        SimMember machine = new SimMember(
-                world, clusterId, member, options.config(flags, own), clock, own, () -> syncNanos(member.id()));
+        List<String> flags = List.of();
+        if (joinFaults != null) {
+            // The stateful set gives it the real list before it starts.
+            flags = Options.joinFlags(member, List.of(member));
+        } else if (diskFaults != null) {
+            String name = member.learner() ? "replica" : member.name();
+            flags = Options.repairFlags(true, true, name, member, world.founders());
+        }
+        SimMember machine = newMachine(member, flags, () -> syncNanos(member.id()));
         members.put(member.id(), machine);
         return machine;
     }
 
-    private SimMember machineAt(String url) {
-        return members.values().stream()
-                .filter(machine -> machine.url().equals(url))
-                .findFirst()
-                .orElseThrow();
+    /** Creates a machine that no fault hits and no client uses. */
+    SimMember newMachine(Member member, List<String> flags, LongSupplier syncNanos) {
+        SplittableRandom own = random.split();
+        double rate = 1 + (options.drift() == 0 ? 0 : (random.nextDouble() * 2 - 1) * options.drift());
+        VirtualClock clock = new VirtualClock(scheduler::now, rate, random.nextLong(1000 * SECOND));
+        return new SimMember(world, clusterId, member, options.config(flags, own), clock, own, syncNanos);
     }
 
     @Nullable
@@ -230,7 +247,8 @@ final class Simulation {
         text.append(scheduler.trace());
         for (SimMember member : members.values()) {
             SimProcess process = member.process();
-            text.append('\n').append(member).append(": ").append(process == null ? "down" : process.raftStatus());
+            SimSupervision main = member.supervision();
+            text.append('\n').append(member).append(": ").append(process != null ? process.raftStatus() : main != null ? main.waitingFor() : "down");
         }
         return text.toString();
     }
@@ -339,6 +357,7 @@ final class Simulation {
             List<DiskFaults.Kind> inflicted,
             long replaced,
             boolean quorumLost,
+            JoinFaults.Outcome joins,
             long digest) {}
 
     /** @throws AssertionError if any check fails */
@@ -348,6 +367,9 @@ final class Simulation {
 
     Outcome run(int rounds) {
         members.values().forEach(SimMember::start);
+        if (joinFaults != null) {
+            joinFaults.install();
+        }
         Losses losses = world.losses();
         if (losses != null && losses.replica()) {
             addReplica();
@@ -402,8 +424,8 @@ final class Simulation {
     private void startFaults() {
         calm = false;
         faults.start();
-        if (diskFaults != null) {
-            diskFaults.start();
+        if (membershipFaults != null) {
+            membershipFaults.start();
         }
         if (options.readsBack()) {
             returns = new ReturningLeaders(this, world);
@@ -428,7 +450,7 @@ final class Simulation {
     private void comeToRest() {
         heal();
         scheduler.runUntil(disturbedUntil);
-        if (diskFaults != null && !awaitWhole(diskFaults)) {
+        if (membershipFaults != null && !awaitWhole(membershipFaults)) {
             quorumLost = true;
             quiet = true;
             checkHistory();
@@ -465,7 +487,7 @@ final class Simulation {
             }
             // A revocation cannot overtake the entries that a flood has left in the log. A new leader may drop them.
             backlogEnd = Math.min(backlogEnd, Agreement.highestMatch(this));
-            if (invariants.committedIndex() < backlogEnd) {
+            if (clusters.serving().committedIndex() < backlogEnd) {
                 since = now();
             }
             leases.checkEnded(since);
@@ -516,14 +538,14 @@ final class Simulation {
     }
 
     /** Waits for all repairs. Returns false if they wait for a quorum that is lost. */
-    private boolean awaitWhole(DiskFaults disks) {
-        for (int seconds = 0; !disks.isWhole(); seconds++) {
-            if (seconds >= HOPELESS_SECONDS && disks.isBeyondQuorum()) {
+    private boolean awaitWhole(MembershipFaults losses) {
+        for (int seconds = 0; !losses.isWhole(); seconds++) {
+            if (seconds >= HOPELESS_SECONDS && losses.isBeyondQuorum()) {
                 return false;
             }
             if (seconds == REPAIRS_SECONDS_MAX) {
                 throw new AssertionError("liveness: not whole after all faults have ended: "
-                        + members().stream().filter(member -> !member.isWhole()).toList());
+                        + members().stream().filter(member -> !member.isRemoved() && !member.isWhole()).toList());
             }
             // A long wait is cheaper without clients.
             quiet = seconds >= HOPELESS_SECONDS;
@@ -539,15 +561,15 @@ final class Simulation {
                 history.size(),
                 history.stream().filter(Operation::isUnknown).count()
                         - clients.stream().mapToInt(SimClient::refused).sum(),
-                invariants.committedIndex(),
-                invariants.leaders(),
+                clusters.serving().committedIndex(),
+                clusters.serving().leaders(),
                 network.lost(),
                 members.values().stream()
                         .mapToLong(member -> member.disk().losses())
                         .sum(),
                 operator.made(),
                 network.snapshots(),
-                invariants.readPastReplaced(),
+                clusters.serving().readPastReplaced(),
                 compactions,
                 leases.renewals(),
                 leases.locks(),
@@ -556,12 +578,13 @@ final class Simulation {
                 administrator.refusals(),
                 administrator.lifted(),
                 quotaRefusals(),
-                invariants.overdrawn(),
+                clusters.serving().overdrawn(),
                 diskFaults == null ? List.of() : diskFaults.happened(),
                 members.values().stream()
                         .filter(machine -> machine.id() != machine.address())
                         .count(),
                 quorumLost,
+                joinFaults == null ? JoinFaults.Outcome.NONE : joinFaults.finish(),
                 scheduler.digest());
     }
 
@@ -602,8 +625,8 @@ final class Simulation {
         watchers.forEach(watcher -> watcher.steady(true));
         calm = true;
         faults.stop();
-        if (diskFaults != null) {
-            diskFaults.stop();
+        if (membershipFaults != null) {
+            membershipFaults.stop();
         }
         if (returns != null) {
             returns.stop();
@@ -692,6 +715,7 @@ final class Simulation {
 
     @Override
     public String toString() {
-        return "seed " + seed + ", " + options + (world.losses() == null ? "" : ", " + world.losses());
+        Object plan = joinFaults != null ? joinFaults.plan() : world.losses();
+        return "seed " + seed + ", " + options + (plan == null ? "" : ", " + plan);
     }
 }

@@ -4,15 +4,15 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all machines of a cluster share.
+ * What all machines of a run share.
  *
+ * @param founders empty if the members find their cluster by themselves
  * @param losses null in a run without them
- * @param machineAt finds a machine by its peer URL
  * @param calm whether the faults have ended
  * @param mishaps whether the run is a {@link MishapRun}
  * @param checked whether the run stays within the assumptions of Raft, so that its invariants hold
@@ -21,15 +21,19 @@ record World(
         SimScheduler scheduler,
         SimNetwork network,
         Options options,
-        ClusterInvariants invariants,
+        Clusters clusters,
         KeyJournal journal,
-        StateModel model,
         LeaseLedger leases,
         PlantedBug bug,
         Metrics metrics,
         List<Member> founders,
         @Nullable Losses losses,
-        Function<String, SimMember> machineAt,
+        Names names,
         BooleanSupplier calm,
         boolean mishaps,
-        boolean checked) {}
+        boolean checked) {
+    /** The machine that has this peer URL, whatever its name resolves to. */
+    SimMember machineAt(String url) {
+        return Objects.requireNonNull(names.owner(url));
+    }
+}

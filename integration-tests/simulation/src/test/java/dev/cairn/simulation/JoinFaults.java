@@ -1,0 +1,243 @@
+package dev.cairn.simulation;
+
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.simulation.plan.Joins;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Predicate;
+
+/**
+ * Injects what a plan of {@link Joins} has for a {@link StatefulSet}: changes of its size, stale names, late calls,
+ * stalled supervisors and lost volumes. When the faults have ended, an {@link Operator} watches the members.
+ */
+final class JoinFaults implements MembershipFaults {
+    private static final long MILLISECOND = 1_000_000L;
+    private static final long SECOND = 1_000_000_000L;
+
+    private final Simulation simulation;
+    private final World world;
+    private final SimScheduler scheduler;
+    private final SplittableRandom random;
+    private final Joins plan;
+    private final StatefulSet set;
+    private final Operator operator;
+
+    /** The only member of an unrelated cluster, to which stale names may lead. It would add whoever asks. */
+    private final SimMember stranger;
+
+    /** The IDs of the members whose volumes were lost. */
+    private final Set<Long> lostIds = new HashSet<>();
+
+    /** The machines that have lost their volumes, and have not voted since. */
+    private final Set<SimMember> ailing = new HashSet<>();
+
+    private int losses;
+    private int round;
+
+    /**
+     * The statistics of a run.
+     *
+     * @param resizes the number of changes of the list
+     * @param losses the number of lost volumes
+     * @param setAside how often members have set old files aside
+     * @param remedies what a person had to do
+     */
+    record Outcome(int resizes, int losses, int setAside, List<Operator.Remedy> remedies) {
+        static final Outcome NONE = new Outcome(0, 0, 0, List.of());
+    }
+
+    JoinFaults(Simulation simulation, World world, Joins plan) {
+        this.simulation = simulation;
+        this.world = world;
+        this.plan = plan;
+        scheduler = world.scheduler();
+        random = scheduler.random();
+        set = new StatefulSet(simulation, world, plan);
+        operator = new Operator(simulation, world, set);
+        Member other = Simulation.member("stranger", false);
+        stranger = simulation.newMachine(other, Options.joinFlags(other, List.of(other)), () -> MILLISECOND);
+        world.clusters().addUnrelated(MemberIdentity.clusterId(List.of(other.id())));
+    }
+
+    Joins plan() {
+        return plan;
+    }
+
+    /** Starts the unrelated cluster, and then the machines of the first list. */
+    void install() {
+        if (plan.staleNames()) {
+            stranger.start();
+            scheduler.runUntil(scheduler.now() + 2 * SECOND);
+        }
+        set.install();
+    }
+
+    @Override
+    public void start() {
+        round++;
+        world.network().delayCalls(plan.lateCallsPerMille());
+        later(random.nextLong(plan.resizeMillisMax() * MILLISECOND), this::resize);
+        if (plan.staleNames()) {
+            repeat(3 * SECOND, () -> mislead(any(set.machines())));
+        }
+        if (plan.lateCallsPerMille() > 0) {
+            repeat(4 * SECOND, this::stallSupervisor);
+        }
+        repeat(8 * SECOND, this::loseVolume);
+    }
+
+    @Override
+    public void stop() {
+        round++;
+        world.network().delayCalls(0);
+        world.names().healAll();
+        watch();
+    }
+
+    private void watch() {
+        later(Operator.PATIENCE_NANOS, () -> {
+            if (!isWhole()) {
+                operator.act();
+                watch();
+            }
+        });
+    }
+
+    private void resize() {
+        int size = Joins.anySize(random);
+        if (set.isChanging() || size == set.size()) {
+            later(100 * MILLISECOND, this::resize);
+            return;
+        }
+        List<SimMember> before = set.listed();
+        set.resize(size, () -> {
+            // The dangerous moment: the new machines do not find those that have the data.
+            if (plan.staleNames() && !world.calm().getAsBoolean() && random.nextBoolean()) {
+                before.forEach(this::mislead);
+            }
+            later(random.nextLong(12 * SECOND), this::resize);
+        });
+    }
+
+    private void mislead(SimMember victim) {
+        SimMember one = any(set.machines());
+        Predicate<SimMember> askers = random.nextInt(3) == 0 ? one::equals : machine -> true;
+        SimMember target = switch (random.nextInt(3)) {
+            case 0 -> null;
+            case 1 -> any(set.machines());
+            default -> stranger;
+        };
+        long nanos = random.nextLong(8 * SECOND);
+        scheduler.note("the name of " + victim + " leads to " + target + ", " + nanos / MILLISECOND + " ms");
+        world.names().mislead(victim.url(), askers, target, nanos);
+        if (random.nextInt(4) == 0) {
+            // Raft's connections outlast a stale name, unless they happen to break.
+            set.machines().stream()
+                    .filter(askers)
+                    .filter(asker -> asker != victim)
+                    .forEach(asker -> world.network().cut(asker.address(), victim.address(), nanos));
+        }
+    }
+
+    /** The supervisor then acts on answers that are many seconds old. */
+    private void stallSupervisor() {
+        SimMember machine = any(set.listed());
+        SimSupervision supervision = machine.supervision();
+        if (supervision != null && machine.process() == null) {
+            long nanos = random.nextLong(10 * SECOND);
+            scheduler.note("the supervisor of " + machine + " stalls, " + nanos / MILLISECOND + " ms");
+            supervision.stallAfterNextAnswer(nanos);
+        }
+    }
+
+    private void loseVolume() {
+        ailing.removeIf(SimMember::isWhole);
+        SimMember victim = any(set.machines());
+        if (losses < plan.losses() && victim.volume().hasRun() && mayLose(victim)) {
+            scheduler.note(victim + " loses its volume");
+            losses++;
+            lostIds.add(victim.id());
+            ailing.add(victim);
+            victim.volume().replace(true);
+        }
+    }
+
+    private boolean mayLose(SimMember victim) {
+        if (plan.beyondQuorum()) {
+            // Without any data, the members would be right to found a new cluster.
+            return set.listed().stream().limit(set.staying()).anyMatch(other -> other != victim && other.isWhole());
+        }
+        List<Member> voters = newestVoters();
+        long lost = voters.stream()
+                .filter(voter -> lostIds.contains(voter.id()) || voter.id() == victim.id())
+                .count();
+        long lostOfStaying = set.listed().stream()
+                .limit(set.staying())
+                .filter(machine -> machine == victim || ailing.contains(machine))
+                .count();
+        return lost <= (voters.size() - 1) / 2 && lostOfStaying <= (set.staying() - 1) / 2 && !voters.isEmpty();
+    }
+
+    private List<Member> newestVoters() {
+        SimProcess newest = operator.newestProcess();
+        return newest == null ? List.of() : newest.cluster.view().voters();
+    }
+
+    /** Whether the listed members, and no others, are the voters, and all of them serve. */
+    @Override
+    public boolean isWhole() {
+        SimProcess leader = simulation.anyLeader();
+        if (set.isChanging() || leader == null) {
+            return false;
+        }
+        List<Long> listed = set.listed().stream().map(SimMember::id).sorted().toList();
+        return set.listed().stream().allMatch(SimMember::isWhole)
+                && leader.cluster.view().members().stream()
+                        .map(Member::id)
+                        .sorted()
+                        .toList()
+                        .equals(listed);
+    }
+
+    @Override
+    public boolean isBeyondQuorum() {
+        List<Member> voters = newestVoters();
+        long kept = voters.stream().filter(voter -> !lostIds.contains(voter.id())).count();
+        return !voters.isEmpty() && kept <= voters.size() / 2 && simulation.anyLeader() == null;
+    }
+
+    /** Makes the checks that are left for the end of a run. This stops the machines. */
+    Outcome finish() {
+        for (SimMember machine : set.machines()) {
+            machine.bootstrap().checkFoundings();
+        }
+        int setAside = 0;
+        for (SimMember machine : set.machines()) {
+            setAside += machine.volume().checkOldFiles();
+        }
+        return new Outcome(set.changes(), losses, setAside, operator.remedies());
+    }
+
+    private SimMember any(List<SimMember> machines) {
+        return machines.get(random.nextInt(machines.size()));
+    }
+
+    private void repeat(long gapNanosMax, Runnable fault) {
+        later(random.nextLong(gapNanosMax), () -> {
+            fault.run();
+            repeat(gapNanosMax, fault);
+        });
+    }
+
+    private void later(long nanos, Runnable action) {
+        int of = round;
+        scheduler.after(nanos, "join fault", () -> {
+            if (of == round) {
+                action.run();
+            }
+        });
+    }
+}

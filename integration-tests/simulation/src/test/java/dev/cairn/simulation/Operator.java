@@ -1,0 +1,94 @@
+package dev.cairn.simulation;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The person who looks at a {@link StatefulSet} that is not whole long after all faults have ended. The operator knows
+ * only the states for which the manual names a remedy, so a run that is stuck in any other state fails.
+ */
+final class Operator {
+    /** Longer than members wait for each other before they try something else. */
+    static final long PATIENCE_NANOS = 45_000_000_000L;
+
+    enum Remedy {
+        /** A listed member was removed while it served, and stays out until it is restarted. */
+        RESTART_REMOVED,
+        /** An empty member waits for machines that only its outdated list names. */
+        RESTART_WITH_NEW_LIST,
+        /** A member that is not listed was added after the last trim. */
+        TRIM,
+        /** A member has founded a cluster that never had a quorum, and the others have founded another one. */
+        DELETE_VOLUME,
+        /** The quorum needs a voter that is not listed, because it has founded or joined after the trim. */
+        GROW_AGAIN
+    }
+
+    private final Simulation simulation;
+    private final World world;
+    private final StatefulSet set;
+    private final List<Remedy> remedies = new ArrayList<>();
+
+    Operator(Simulation simulation, World world, StatefulSet set) {
+        this.simulation = simulation;
+        this.world = world;
+        this.set = set;
+    }
+
+    List<Remedy> remedies() {
+        return List.copyOf(remedies);
+    }
+
+    /** The process that has applied most of the log, outside any cluster that another has superseded. */
+    @Nullable
+    SimProcess newestProcess() {
+        return set.machines().stream()
+                .map(SimMember::process)
+                .filter(Objects::nonNull)
+                .filter(process -> !isSuperseded(process))
+                .max(Comparator.comparingLong(process -> process.apply.appliedIndex()))
+                .orElse(null);
+    }
+
+    private boolean isSuperseded(SimProcess process) {
+        return world.clusters().isSuperseded(process.cluster.identity().clusterId());
+    }
+
+    /** Applies the remedies that fit. */
+    void act() {
+        for (SimMember machine : set.listed()) {
+            SimProcess process = machine.process();
+            SimSupervision supervision = machine.supervision();
+            if (process != null && isSuperseded(process)) {
+                apply(Remedy.DELETE_VOLUME, () -> machine.volume().replace(true));
+            } else if (supervision != null && supervision.isRetired()) {
+                apply(Remedy.RESTART_REMOVED, () -> machine.crashFor(0));
+            } else if (process == null && !world.clusters().hasServed() && machine.hasOutdatedFlags()) {
+                apply(Remedy.RESTART_WITH_NEW_LIST, () -> machine.crashFor(0));
+            }
+        }
+        SimProcess newest = newestProcess();
+        if (newest == null || set.isChanging()) {
+            return;
+        }
+        boolean allTrimmed = newest.cluster.view().members().stream()
+                .allMatch(member -> set.lists(member) || world.clusters().serving().isRemoved(member.id()));
+        if (allTrimmed) {
+            return;
+        }
+        if (simulation.anyLeader() != null) {
+            apply(Remedy.TRIM, () -> set.resize(set.size(), () -> {}));
+        } else {
+            apply(Remedy.GROW_AGAIN, () -> set.resize(set.machines().size(), () -> {}));
+        }
+    }
+
+    private void apply(Remedy remedy, Runnable action) {
+        world.scheduler().note("operator: " + remedy);
+        remedies.add(remedy);
+        action.run();
+    }
+}

@@ -1,0 +1,88 @@
+package dev.cairn.simulation;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.member.membership.Member;
+import dev.cairn.raft.message.ConfChangeType;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Stands for {@code etcdutl member trim --if-running}: removes the members that are not to stay, one at a time. Learners
+ * go first, and then the voters that are down. A voter goes only while all that stay serve, and are a quorum.
+ */
+final class SimTrim {
+    private final Simulation simulation;
+    private final World world;
+    private final List<String> keptUrls;
+
+    SimTrim(Simulation simulation, World world, List<String> keptUrls) {
+        this.simulation = simulation;
+        this.world = world;
+        this.keptUrls = keptUrls;
+    }
+
+    /** Takes one step, whose effect is not awaited. Returns true if nothing is left to do. */
+    boolean step() {
+        SimProcess leader = simulation.anyLeader();
+        if (leader == null || !leader.member().serves() || !hasQuorum(leader, voters(leader))) {
+            return !world.clusters().hasServed();
+        }
+        Member leaving = leader.cluster.view().members().stream()
+                .filter(member -> !member.hasAnyOf(keptUrls))
+                .min(Comparator.comparing((Member member) -> !member.learner())
+                        .thenComparing(member -> serves(leader, member)))
+                .orElse(null);
+        if (leaving == null) {
+            // The real command reads the members linearizably.
+            return leader.apply.appliedIndex() >= world.clusters().serving().committedIndex();
+        }
+        if (leaving.learner()) {
+            remove(leader, leaving);
+        } else if (mayLeave(leader, leaving)) {
+            if (keptUrls.contains(leader.member().url())) {
+                remove(leader, leaving);
+            } else {
+                leader.transferLeadership(kept(leader).get(0).id());
+            }
+        }
+        return false;
+    }
+
+    private boolean mayLeave(SimProcess leader, Member voter) {
+        List<Member> kept = kept(leader);
+        List<Member> left =
+                voters(leader).stream().filter(other -> !other.equals(voter)).toList();
+        return kept.size() == keptUrls.size()
+                && kept.stream().allMatch(member -> serves(leader, member))
+                && hasQuorum(leader, left);
+    }
+
+    private List<Member> kept(SimProcess leader) {
+        return voters(leader).stream()
+                .filter(member -> member.hasAnyOf(keptUrls))
+                .toList();
+    }
+
+    private static List<Member> voters(SimProcess leader) {
+        return leader.cluster.view().voters();
+    }
+
+    private boolean hasQuorum(SimProcess leader, List<Member> voters) {
+        return voters.stream().filter(voter -> serves(leader, voter)).count() > voters.size() / 2;
+    }
+
+    private boolean serves(SimProcess leader, Member member) {
+        SimMember machine = simulation.machineOf(member.id());
+        SimProcess process = machine == null ? null : machine.process();
+        return process != null
+                && process.member().serves()
+                && process.isAwake()
+                && process.status.term() == leader.status.term()
+                && world.network().isConnected(leader.member().id(), member.id());
+    }
+
+    private void remove(SimProcess leader, Member member) {
+        world.scheduler().note("trim removes " + member.peerUrls());
+        leader.control.change(ConfChangeType.REMOVE_NODE, member.id(), ByteString.EMPTY, Conversions.unheard());
+    }
+}
