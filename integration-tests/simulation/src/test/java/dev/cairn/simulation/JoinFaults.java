@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -16,6 +17,7 @@ import java.util.function.Predicate;
 final class JoinFaults implements MembershipFaults {
     private static final long MILLISECOND = 1_000_000L;
     private static final long SECOND = 1_000_000_000L;
+    private static final long POLL_NANOS = 50 * MILLISECOND;
 
     private final Simulation simulation;
     private final World world;
@@ -79,12 +81,16 @@ final class JoinFaults implements MembershipFaults {
     public void start() {
         round++;
         world.network().delayCalls(plan.lateCallsPerMille());
-        later(random.nextLong(plan.resizeMillisMax() * MILLISECOND), this::resize);
+        if (plan.resizesFounding() && !world.clusters().hasServed()) {
+            disturbFounding();
+        } else {
+            when(world.clusters()::hasServed, () -> later(random.nextLong(4 * SECOND), this::resize));
+        }
         if (plan.staleNames()) {
             repeat(3 * SECOND, () -> mislead(any(set.machines())));
         }
         if (plan.lateCallsPerMille() > 0) {
-            repeat(4 * SECOND, this::stallSupervisor);
+            repeat(4 * SECOND, () -> stallSupervisor(any(set.listed())));
         }
         repeat(8 * SECOND, this::loseVolume);
     }
@@ -106,19 +112,34 @@ final class JoinFaults implements MembershipFaults {
         });
     }
 
+    /** Changes the size before anybody founds, or when some have founded and the first machine has not yet. */
+    private void disturbFounding() {
+        if (random.nextInt(3) == 0) {
+            resize();
+            return;
+        }
+        SimMember first = set.listed().get(0);
+        when(first::isUp, () -> stallSupervisor(first));
+        when(() -> set.listed().stream().anyMatch(machine -> machine.process() != null), this::resize);
+    }
+
     private void resize() {
         int size = Joins.anySize(random);
         if (set.isChanging() || size == set.size()) {
-            later(100 * MILLISECOND, this::resize);
+            later(POLL_NANOS, this::resize);
             return;
         }
         List<SimMember> before = set.listed();
         set.resize(size, () -> {
+            if (!world.calm().getAsBoolean() && random.nextBoolean()) {
+                // One process reads the new list, while the others keep the old one.
+                any(set.listed()).crashFor(random.nextLong(2 * SECOND));
+            }
             // The dangerous moment: the new machines do not find those that have the data.
             if (plan.staleNames() && !world.calm().getAsBoolean() && random.nextBoolean()) {
                 before.forEach(this::mislead);
             }
-            later(random.nextLong(12 * SECOND), this::resize);
+            later(2 * SECOND + random.nextLong(10 * SECOND), this::resize);
         });
     }
 
@@ -143,8 +164,7 @@ final class JoinFaults implements MembershipFaults {
     }
 
     /** The supervisor then acts on answers that are many seconds old. */
-    private void stallSupervisor() {
-        SimMember machine = any(set.listed());
+    private void stallSupervisor(SimMember machine) {
         SimSupervision supervision = machine.supervision();
         if (supervision != null && machine.process() == null) {
             long nanos = random.nextLong(10 * SECOND);
@@ -223,6 +243,16 @@ final class JoinFaults implements MembershipFaults {
 
     private SimMember any(List<SimMember> machines) {
         return machines.get(random.nextInt(machines.size()));
+    }
+
+    private void when(BooleanSupplier condition, Runnable action) {
+        later(POLL_NANOS, () -> {
+            if (condition.getAsBoolean()) {
+                action.run();
+            } else {
+                when(condition, action);
+            }
+        });
     }
 
     private void repeat(long gapNanosMax, Runnable fault) {

@@ -6,8 +6,7 @@ import java.util.SplittableRandom;
  * What happens to members with {@code --auto-join} in one run, besides the faults of its {@link FaultMix}. Immutable.
  *
  * @param size the number of members in the first list
- * @param resizeMillisMax the longest time before the first change of the size. If it is short, the change meets the
- *     founding
+ * @param resizesFounding whether the first change of the size meets the founding; otherwise it waits for a cluster
  * @param lateMillisMax the longest time that a listed machine waits for its volume, or a surplus one for its end
  * @param staleNames whether URLs lead nowhere or to other machines for a while
  * @param lateCallsPerMille the share of requests and answers that arrive up to many seconds late
@@ -16,7 +15,7 @@ import java.util.SplittableRandom;
  */
 public record Joins(
         int size,
-        long resizeMillisMax,
+        boolean resizesFounding,
         long lateMillisMax,
         boolean staleNames,
         int lateCallsPerMille,
@@ -25,8 +24,8 @@ public record Joins(
     public static Joins draw(SplittableRandom random) {
         return new Joins(
                 anySize(random),
-                Weights.oneOf(random, 2000, 6000, 12_000),
-                Weights.oneOf(random, 50, 2000, 6000),
+                random.nextInt(5) == 0,
+                Weights.oneOf(random, 50, 1000, 4000),
                 random.nextInt(3) != 0,
                 (int) Weights.oneOf(random, 0, 0, 20, 100),
                 (int) Weights.oneOf(random, 0, 1, 3),

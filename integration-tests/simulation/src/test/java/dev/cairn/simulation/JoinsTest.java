@@ -1,0 +1,80 @@
+package dev.cairn.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.testing.Seed;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Goal: with {@code --auto-join}, there are never two clusters and no acknowledged write is lost. When the faults end,
+ * the listed members vote, and only a few runs need a person for that.
+ *
+ * <p>Method: simulated clusters with {@link JoinFaults}, with the same options as {@link SimulationTest}.
+ */
+class JoinsTest {
+    /** A quarter of the time of {@link SimulationTest}. */
+    private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120) / 4;
+
+    private static final int FIXED = 5;
+
+    /** Fewer runs say too little about the share that needs a person. */
+    private static final int FRESH_RUNS_LEAST = 60;
+
+    @Test
+    void shouldKeepOneClusterWhileItsSizeChanges() {
+        if (Seed.isGiven()) {
+            System.out.println(run(Seed.choose()));
+            return;
+        }
+        List<Simulation.Outcome> outcomes =
+                LongStream.rangeClosed(1, FIXED).mapToObj(JoinsTest::run).toList();
+        // A simulation without events finds no bugs.
+        assertThat(outcomes).anyMatch(outcome -> outcome.joins().resizes() > 1);
+        assertThat(outcomes).anyMatch(outcome -> outcome.joins().setAside() > 0);
+        assertThat(outcomes).anyMatch(outcome -> outcome.operations() - outcome.unknown() > 100);
+        assertThat(run(1)).as("a second run of one seed").isEqualTo(outcomes.get(0));
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("simulation")
+    void shouldDoSoWithFreshSeeds() {
+        if (Seed.isGiven()) {
+            return;
+        }
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        Random fresh = new Random(Seed.choose());
+        List<Simulation.Outcome> outcomes = new ArrayList<>();
+        while (System.nanoTime() < end || outcomes.size() < FRESH_RUNS_LEAST) {
+            outcomes.add(run(fresh.nextLong()));
+        }
+        Map<Operator.Remedy, Integer> remedies = new TreeMap<>();
+        outcomes.stream()
+                .flatMap(outcome -> outcome.joins().remedies().stream().distinct())
+                .forEach(remedy -> remedies.merge(remedy, 1, Integer::sum));
+        long quorumLost = outcomes.stream().filter(Simulation.Outcome::quorumLost).count();
+        System.out.println("simulated " + outcomes.size() + " clusters: " + quorumLost
+                + " lost the volumes of a quorum, and these needed a person: " + remedies);
+        assertThat(outcomes).anyMatch(outcome -> outcome.joins().losses() > 0);
+        assertThat(outcomes)
+                .filteredOn(outcome -> outcome.quorumLost() || !outcome.joins().remedies().isEmpty())
+                .hasSizeLessThan(outcomes.size() / 4);
+    }
+
+    private static Simulation.Outcome run(long seed) {
+        Simulation simulation = new Simulation(seed, PlantedBug.NONE, Simulation.Scenario.JOINS);
+        try {
+            return simulation.run(1);
+        } catch (AssertionError | RuntimeException e) {
+            throw simulation.explain(e, JoinsTest.class);
+        }
+    }
+}
