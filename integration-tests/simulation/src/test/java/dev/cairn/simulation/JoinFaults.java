@@ -18,6 +18,7 @@ final class JoinFaults implements MembershipFaults {
     private static final long MILLISECOND = 1_000_000L;
     private static final long SECOND = 1_000_000_000L;
     private static final long POLL_NANOS = 50 * MILLISECOND;
+    private static final long FOUNDING_NANOS_MAX = 20 * SECOND;
 
     private final Simulation simulation;
     private final World world;
@@ -72,22 +73,28 @@ final class JoinFaults implements MembershipFaults {
     void install() {
         if (plan.staleNames()) {
             stranger.start();
-            scheduler.runUntil(scheduler.now() + 2 * SECOND);
         }
         set.install();
+        long deadline = scheduler.now() + FOUNDING_NANOS_MAX;
+        while (plan.founding() == Joins.Founding.CALM && !world.clusters().hasServed()) {
+            if (scheduler.now() > deadline) {
+                throw new AssertionError("liveness: no cluster is founded, although there are no faults");
+            }
+            scheduler.runUntil(scheduler.now() + POLL_NANOS);
+        }
     }
 
     @Override
     public void start() {
         round++;
         world.network().delayCalls(plan.lateCallsPerMille());
-        if (plan.resizesFounding() && !world.clusters().hasServed()) {
+        if (plan.founding() == Joins.Founding.RESIZED && !world.clusters().hasServed()) {
             disturbFounding();
         } else {
             when(world.clusters()::hasServed, () -> later(random.nextLong(4 * SECOND), this::resize));
         }
         if (plan.staleNames()) {
-            repeat(3 * SECOND, () -> mislead(any(set.machines())));
+            repeat(8 * SECOND, () -> mislead(any(set.machines())));
         }
         if (plan.lateCallsPerMille() > 0) {
             repeat(4 * SECOND, () -> stallSupervisor(any(set.listed())));

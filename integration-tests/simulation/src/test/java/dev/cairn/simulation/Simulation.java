@@ -36,6 +36,10 @@ import org.jspecify.annotations.Nullable;
 final class Simulation {
     private static final long SECOND = 1_000_000_000L;
     private static final long FAULTS_NANOS = 20 * SECOND;
+
+    /** A change of the size takes several joins, one after the other. */
+    private static final long JOIN_FAULTS_NANOS = 30 * SECOND;
+
     private static final int ROUNDS = 2;
     private static final long LATER_FAULTS_NANOS = 5 * SECOND;
     private static final int ELECTIONS_SECONDS_MAX = 60;
@@ -390,7 +394,7 @@ final class Simulation {
             compact();
         }
         defragment();
-        scheduler.runUntil(scheduler.now() + FAULTS_NANOS);
+        scheduler.runUntil(scheduler.now() + (joinFaults == null ? FAULTS_NANOS : JOIN_FAULTS_NANOS));
         comeToRest();
         for (int round = 1; round < rounds && !quorumLost; round++) {
             resume();

@@ -6,7 +6,6 @@ import java.util.SplittableRandom;
  * What happens to members with {@code --auto-join} in one run, besides the faults of its {@link FaultMix}. Immutable.
  *
  * @param size the number of members in the first list
- * @param resizesFounding whether the first change of the size meets the founding; otherwise it waits for a cluster
  * @param lateMillisMax the longest time that a listed machine waits for its volume, or a surplus one for its end
  * @param staleNames whether URLs lead nowhere or to other machines for a while
  * @param lateCallsPerMille the share of requests and answers that arrive up to many seconds late
@@ -15,16 +14,27 @@ import java.util.SplittableRandom;
  */
 public record Joins(
         int size,
-        boolean resizesFounding,
+        Founding founding,
         long lateMillisMax,
         boolean staleNames,
         int lateCallsPerMille,
         int losses,
         boolean beyondQuorum) {
+    /** A founding needs all listed members at once, so faults often prevent it for as long as they last. */
+    public enum Founding {
+        /** The faults begin when a cluster serves. */
+        CALM,
+        /** The faults begin at once, and the changes of the size when a cluster serves. */
+        UNDER_FAULTS,
+        /** Both begin at once. */
+        RESIZED
+    }
+
     public static Joins draw(SplittableRandom random) {
+        int dice = random.nextInt(5);
         return new Joins(
                 anySize(random),
-                random.nextInt(5) == 0,
+                dice == 0 ? Founding.RESIZED : dice == 1 ? Founding.UNDER_FAULTS : Founding.CALM,
                 Weights.oneOf(random, 50, 1000, 4000),
                 random.nextInt(3) != 0,
                 (int) Weights.oneOf(random, 0, 0, 20, 100),
