@@ -23,7 +23,7 @@ final class Operator {
         TRIM,
         /** A member has founded a cluster that never had a quorum, and the others have founded another one. */
         DELETE_VOLUME,
-        /** The quorum needs a voter that is not listed, because it has founded or joined after the trim. */
+        /** The others need a machine that is no longer listed, because it has joined after the trim or may have founded. */
         GROW_AGAIN
     }
 
@@ -70,20 +70,25 @@ final class Operator {
                 apply(Remedy.RESTART_WITH_NEW_LIST, () -> machine.crashFor(0));
             }
         }
-        SimProcess newest = newestProcess();
-        if (newest == null || set.isChanging()) {
+        if (set.isChanging()) {
             return;
         }
-        boolean allTrimmed = newest.cluster.view().members().stream()
-                .allMatch(member -> set.lists(member) || world.clusters().serving().isRemoved(member.id()));
-        if (allTrimmed) {
-            return;
-        }
-        if (simulation.anyLeader() != null) {
+        if (hasUntrimmedMember() && simulation.anyLeader() != null) {
             apply(Remedy.TRIM, () -> set.resize(set.size(), () -> {}));
-        } else {
+        } else if (hasUntrimmedMember() || awaitsWitness()) {
             apply(Remedy.GROW_AGAIN, () -> set.resize(set.machines().size(), () -> {}));
         }
+    }
+
+    private boolean hasUntrimmedMember() {
+        SimProcess newest = newestProcess();
+        return newest != null
+                && newest.cluster.view().members().stream()
+                        .anyMatch(member -> !set.lists(member) && !world.clusters().serving().isRemoved(member.id()));
+    }
+
+    private boolean awaitsWitness() {
+        return set.listed().stream().map(SimMember::supervision).anyMatch(main -> main != null && main.awaitsWitness());
     }
 
     private void apply(Remedy remedy, Runnable action) {

@@ -46,7 +46,7 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         supervisor.doWork(nowNanos);
         slot.busyUntil(machine.disk().freeAt());
         if (supervisor.isOver()) {
-            machine.exit(Objects.requireNonNullElse(supervisor.failure(), new StartException("turned away")));
+            machine.exit(Objects.requireNonNullElse(supervisor.failure(), new StartException("removed or turned away")));
         }
         return 0;
     }
@@ -171,7 +171,12 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
 
     /** Whether the member was removed while it served, and stays out until it is restarted. */
     boolean isRetired() {
-        return listening && supervisor.waitingFor().contains(Obstacle.RETIRED.with().text());
+        return listening && waitingFor().contains(Obstacle.RETIRED.with().text());
+    }
+
+    /** Whether the member founds no cluster because a member of an earlier list may have done so. */
+    boolean awaitsWitness() {
+        return listening && waitingFor().contains("earlier --initial-cluster");
     }
 
     /** Why no member runs, as the supervisor reports it. */

@@ -26,6 +26,7 @@ class SimulationTest {
     private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120);
 
     private static final int FIXED = 12;
+    private static final int SEEDS_MAX = 100;
 
     @Test
     void shouldKeepAllPromisesUnderFaults() {
@@ -43,6 +44,12 @@ class SimulationTest {
                 .forEach(seed -> outcomes.add(run(seed)));
         seedsWith(ExtraLoad::floods, 1).forEach(seed -> outcomes.add(run(seed)));
         seedsWith(ExtraLoad::users, 3).forEach(seed -> outcomes.add(run(seed)));
+        // Other faults interrupt the returning leaders in some runs, and any change of the server changes in which.
+        for (long seed = FIXED + 1; seed <= SEEDS_MAX && outcomes.stream().allMatch(outcome -> outcome.readPastReplaced() == 0); seed++) {
+            if (Simulation.Scenario.of(seed) == Simulation.Scenario.RETURNS) {
+                outcomes.add(run(seed));
+            }
+        }
         // A simulation without events finds no bugs.
         assertThat(outcomes).anyMatch(outcome -> outcome.unknown() > 0);
         // Neither does one in which many requests have no known outcome.
