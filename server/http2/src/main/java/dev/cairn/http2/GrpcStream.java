@@ -2,10 +2,8 @@ package dev.cairn.http2;
 
 import io.grpc.Context;
 import io.grpc.Drainable;
-import io.grpc.InternalStatus;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
-import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
@@ -28,19 +26,12 @@ import org.slf4j.LoggerFactory;
  * <p>Each of the two directions ends once. Requests pass through {@link InboundMessages}. Responses that the client's
  * window does not allow yet are queued here; a service that checks {@code isReady} adds no more. The stream is removed
  * from its connection with the last byte of the response, with a reset from either side, or with the end of the
- * connection. The service receives exactly one of completion and cancellation, and nothing after it.
+ * connection. {@link ServedCall} has the states, and tells the service of the end.
  */
 final class GrpcStream extends ConnectionStream {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcStream.class);
 
-    private static final ServerCall.Listener<Object> NO_LISTENER = new ServerCall.Listener<>() {};
-
-    private final ServerStreamTracer tracer;
-    private final Context.CancellableContext context;
-
-    private final StreamCall<?, ?> call;
-    private final ServerMethodDefinition<Object, ?> method;
-    private ServerCall.Listener<Object> listener = NO_LISTENER;
+    private final StreamCall<Object, ?> call;
 
     /** Tasks from other threads that the event loop has not run yet. */
     private final AtomicInteger pendingTasks = new AtomicInteger();
@@ -50,12 +41,11 @@ final class GrpcStream extends ConnectionStream {
     // Outbound state.
     private final Deque<PendingMessage> outboundMessages = new ArrayDeque<>();
     private final AtomicBoolean awaitsRoom = new AtomicBoolean();
-    private int messagesOut;
     private boolean headersSent;
+
+    // The end of the response, which is known once the call is draining.
     private @Nullable Status outcome;
     private @Nullable Metadata trailers;
-
-    private boolean closed;
 
     /** @param compression of the call's messages; null for none */
     @SuppressWarnings("unchecked") // The method's parser and the listener of its call have the same message type.
@@ -69,59 +59,18 @@ final class GrpcStream extends ConnectionStream {
             @Nullable Compression compression,
             Holding held) {
         super(connection, id, head.contentLength(), held);
-        this.tracer = tracer;
-        this.context = context;
-        this.method = (ServerMethodDefinition<Object, ?>) method;
         this.call = new StreamCall<>(
-                this, method.getMethodDescriptor(), connection.attributes, head.authority(), compression);
-        this.inbound = new InboundMessages(this, this.method.getMethodDescriptor(), tracer, compression);
+                this, (ServerMethodDefinition<Object, ?>) method, context, head.authority(), compression);
+        this.inbound = new InboundMessages(this, call, compression);
+        call.traceWith(tracer);
     }
 
-    /** Passes the call to its service. */
+    /** Passes the call to its service, unless its deadline has ended it already. */
     void start(Metadata metadata) {
-        inContext(() -> {
-            listener = started(metadata);
-            listener.onReady();
+        call.whileOpen(() -> {
+            call.startService(metadata);
+            call.listener().onReady();
         });
-    }
-
-    @SuppressWarnings({"unchecked", "rawtypes"}) // The handler and the call belong to the same method.
-    private ServerCall.Listener<Object> started(Metadata metadata) {
-        return method.getServerCallHandler().startCall((ServerCall) call, metadata);
-    }
-
-    /** Runs the task in the call's context. An exception from the service ends the call. */
-    void inContext(Runnable work) {
-        Context previous = context.attach();
-        try {
-            work.run();
-        } catch (Throwable t) {
-            failed(t);
-        } finally {
-            context.detach(previous);
-        }
-    }
-
-    private void failed(Throwable failure) {
-        Status status = statusOf(failure);
-        if (status.getCode() == Status.Code.UNKNOWN) {
-            LOG.atError()
-                    .setMessage("unexpected exception in gRPC service")
-                    .setCause(failure)
-                    .log();
-        }
-        fail(status);
-        if (failure instanceof Error error && !(failure instanceof AssertionError)) {
-            throw error;
-        }
-    }
-
-    /** Returns the status that the client receives for an exception. */
-    private static Status statusOf(Throwable failure) {
-        Status status = Status.fromThrowable(failure);
-        return status.getCode() == Status.Code.UNKNOWN && status.getDescription() == null
-                ? status.withDescription("Application error processing RPC")
-                : status;
     }
 
     /**
@@ -140,10 +89,6 @@ final class GrpcStream extends ConnectionStream {
         });
     }
 
-    ServerCall.Listener<Object> listener() {
-        return listener;
-    }
-
     /** Ends the call without a response. */
     void fail(Status status) {
         respond(null, null, status, new Metadata());
@@ -151,7 +96,7 @@ final class GrpcStream extends ConnectionStream {
 
     @Override
     boolean isClosed() {
-        return closed;
+        return call.hasEnded();
     }
 
     // Inbound
@@ -187,7 +132,7 @@ final class GrpcStream extends ConnectionStream {
 
     /** Sends the headers, which precede all messages. */
     void sendHeaders(Metadata headers) {
-        if (closed || headersSent || outcome != null) {
+        if (headersSent || !call.isOpen()) {
             return;
         }
         headersSent = true;
@@ -196,7 +141,7 @@ final class GrpcStream extends ConnectionStream {
 
     /** Sends one message of a streaming response. */
     void sendMessage(InputStream message) {
-        if (closed || outcome != null) {
+        if (!call.isOpen()) {
             StreamCall.discard(message);
             return;
         }
@@ -210,7 +155,7 @@ final class GrpcStream extends ConnectionStream {
      * @param message the single response; null if it was sent or there is none
      */
     void respond(@Nullable Metadata headers, @Nullable InputStream message, Status status, Metadata last) {
-        if (closed || outcome != null) {
+        if (!call.isOpen()) {
             if (message != null) {
                 StreamCall.discard(message);
             }
@@ -222,7 +167,8 @@ final class GrpcStream extends ConnectionStream {
         } else if (headers != null && !headers.keys().isEmpty()) {
             sendHeaders(headers);
         }
-        if (closed) {
+        if (!call.markDraining()) {
+            // The stream was reset while the message was written.
             return;
         }
         outcome = status;
@@ -239,11 +185,7 @@ final class GrpcStream extends ConnectionStream {
     private void write(InputStream message) {
         int length = StreamCall.length(message);
         int bytes = MessageReader.PREFIX_BYTES + length;
-        int sequence = messagesOut++;
-        tracer.outboundMessage(sequence);
-        tracer.outboundWireSize(bytes);
-        tracer.outboundUncompressedSize(length);
-        tracer.outboundMessageSent(sequence, bytes, length);
+        call.countResponse(length);
         try {
             if (waitingBytes == 0 && bytes <= Math.min(sendWindow(), connection.out.writableNow())) {
                 writeNow(message, length);
@@ -333,12 +275,12 @@ final class GrpcStream extends ConnectionStream {
 
     @Override
     boolean isSingleResponse() {
-        return method.getMethodDescriptor().getType().serverSendsOneMessage();
+        return call.getMethodDescriptor().getType().serverSendsOneMessage();
     }
 
     @Override
     boolean carriesEvents() {
-        return method.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING;
+        return call.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING;
     }
 
     @Override
@@ -381,13 +323,9 @@ final class GrpcStream extends ConnectionStream {
     }
 
     private void signalReady() {
-        if (outcome == null && !closed) {
+        if (call.isOpen()) {
             // Submitted as a task, so that it does not run within another callback of the service.
-            connection.turns.submit(() -> {
-                if (outcome == null && !closed) {
-                    inContext(listener::onReady);
-                }
-            });
+            connection.turns.submit(() -> call.whileOpen(call.listener()::onReady));
         }
     }
 
@@ -395,35 +333,29 @@ final class GrpcStream extends ConnectionStream {
         Status status = outcome;
         Metadata last = trailers;
         if (status == null || last == null) {
-            throw new IllegalStateException("call is not closed");
+            throw new IllegalStateException("call is not draining");
         }
         connection.out.writeTrailers(id, headersSent, status, last);
         if (!clientEnded) {
             // Tells the client to stop sending, because the call has ended.
             connection.out.writeReset(id, Http2.NO_ERROR);
         }
-        close();
-        tracer.streamClosed(status);
-        // Only the cause tells interceptors of a refusal that did not come from the service.
-        context.cancel(status.isOk() ? null : InternalStatus.asRuntimeExceptionWithoutStacktrace(status, null));
-        inContext(listener::onComplete);
+        if (call.markCompleted()) {
+            close();
+            call.reportEnd(status);
+        }
     }
 
     @Override
     Runnable abandon(Status why) {
-        if (closed) {
+        if (!call.markCancelled()) {
             return () -> {};
         }
         close();
-        return () -> {
-            tracer.streamClosed(why);
-            context.cancel(InternalStatus.asRuntimeExceptionWithoutStacktrace(why, null));
-            inContext(listener::onCancel);
-        };
+        return () -> call.reportEnd(why);
     }
 
     private void close() {
-        closed = true;
         connection.remove(this);
         outboundMessages.forEach(PendingMessage::close);
         outboundMessages.clear();
@@ -431,9 +363,5 @@ final class GrpcStream extends ConnectionStream {
         release(0);
         held.release();
         inbound.close();
-        // A call that the service has closed is not marked as cancelled.
-        if (outcome == null) {
-            call.cancelled();
-        }
     }
 }

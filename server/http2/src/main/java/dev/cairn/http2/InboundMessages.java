@@ -1,7 +1,6 @@
 package dev.cairn.http2;
 
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -34,8 +33,8 @@ final class InboundMessages {
 
     private final GrpcStream stream;
     private final GrpcConnection connection;
+    private final ServedCall<Object, ?> call;
     private final MethodDescriptor<Object, ?> method;
-    private final ServerStreamTracer tracer;
     private final MessageReader reader;
     private final boolean single;
 
@@ -44,8 +43,9 @@ final class InboundMessages {
     /** The service may request more while it receives a message. */
     private boolean delivering;
 
-    private int requested;
-    private int delivered;
+    /** Whether the service has been given a message. */
+    private boolean established;
+
     private @Nullable ByteBuf buffer;
     private @Nullable Holding buffered;
 
@@ -57,15 +57,11 @@ final class InboundMessages {
     /** The message if it is complete and waits, as it was on the wire. */
     private @Nullable InputStream parked;
 
-    InboundMessages(
-            GrpcStream stream,
-            MethodDescriptor<Object, ?> method,
-            ServerStreamTracer tracer,
-            @Nullable Compression compression) {
+    InboundMessages(GrpcStream stream, ServedCall<Object, ?> call, @Nullable Compression compression) {
         this.stream = stream;
         this.connection = stream.connection;
-        this.method = method;
-        this.tracer = tracer;
+        this.call = call;
+        this.method = call.getMethodDescriptor();
         this.single = method.getType().clientSendsOneMessage();
         this.reader = new MessageReader(
                 connection.settings.messageBytesMax(), compression == null ? null : compression.decompressor());
@@ -101,7 +97,7 @@ final class InboundMessages {
 
     /** The service accepts this many more messages. */
     void request(int count) {
-        requested = (int) Math.min(Integer.MAX_VALUE, (long) requested + count);
+        call.addDemand(count);
         if (!delivering && buffer != null) {
             deliverBuffered();
         }
@@ -133,7 +129,7 @@ final class InboundMessages {
     private void deliver(ByteBuf data) {
         delivering = true;
         try {
-            while (requested > 0 && state == State.READING) {
+            while (call.hasDemand() && state == State.READING) {
                 InputStream wire = parked == null ? read(data) : parked;
                 parked = null;
                 if (wire == null) {
@@ -204,12 +200,12 @@ final class InboundMessages {
                 return false;
             }
         }
-        requested--;
-        trace(delivered++, bytes);
+        call.countRequest(bytes);
+        established = true;
         if (dense && method.getRequestMarshaller() instanceof DenseRequests marshaller) {
             decodeInPool(marshaller.decoder(connection), MessageReader.detach(message));
         } else {
-            stream.inContext(() -> pass(method.parseRequest(message)));
+            call.whileOpen(() -> pass(method.parseRequest(message)));
         }
         return true;
     }
@@ -224,19 +220,12 @@ final class InboundMessages {
                 : 0;
     }
 
-    private void trace(int sequence, long bytes) {
-        tracer.inboundMessage(sequence);
-        tracer.inboundWireSize(MessageReader.PREFIX_BYTES + bytes);
-        tracer.inboundUncompressedSize(bytes);
-        tracer.inboundMessageRead(sequence, MessageReader.PREFIX_BYTES + bytes, bytes);
-    }
-
     /** Later messages and the end of the input wait for this message. */
     private void decodeInPool(Executor pool, InputStream message) {
         try {
             offloaded =
                     OffloadedTask.start(pool, () -> method.parseRequest(message), connection.turns::submit, decoded -> {
-                        stream.inContext(() -> pass(decoded.get()));
+                        call.whileOpen(() -> pass(decoded.get()));
                         resume();
                     });
         } catch (RejectedExecutionException e) {
@@ -246,7 +235,7 @@ final class InboundMessages {
     }
 
     private void pass(Object request) {
-        stream.listener().onMessage(request);
+        call.listener().onMessage(request);
         if (!single) {
             releaseMessage();
         }
@@ -261,13 +250,13 @@ final class InboundMessages {
         if (reader.hasPartialMessage()) {
             stream.fail(Status.INTERNAL.withDescription("unexpected EOF"));
         } else {
-            stream.inContext(stream.listener()::onHalfClose);
+            call.whileOpen(call.listener()::onHalfClose);
         }
     }
 
     void updateWindow() {
         if (state != State.AWAITING_MEMORY && buffer == null) {
-            stream.openReceiveWindow(reader.missingBytes(), !single && delivered > 0);
+            stream.openReceiveWindow(reader.missingBytes(), !single && established);
         }
     }
 

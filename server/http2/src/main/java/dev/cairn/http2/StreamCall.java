@@ -1,12 +1,11 @@
 package dev.cairn.http2;
 
-import io.grpc.Attributes;
+import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.SecurityLevel;
-import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -25,15 +24,20 @@ import org.slf4j.LoggerFactory;
  * For a call with a single response, headers, message and status are submitted together; therefore headers and message
  * of such a call are kept here until the end.
  */
-final class StreamCall<Q, A> extends ServerCall<Q, A> {
+final class StreamCall<Q, A> extends ServedCall<Q, A> {
     /** {@link #isReady} is false while at least this many bytes of responses are queued. */
     private static final int READY_BYTES = 32 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamCall.class);
 
+    /** How far the service has come with its response. The event loop, and so the call's state, may lag behind. */
+    private enum Sent {
+        NOTHING,
+        HEADERS,
+        STATUS
+    }
+
     private final GrpcStream stream;
-    private final MethodDescriptor<Q, A> method;
-    private final Attributes attributes;
     private final @Nullable String authority;
     private final boolean singleResponse;
     private final @Nullable Compression compression;
@@ -41,26 +45,22 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
     /** Bytes that the service has sent and the connection has not written yet. */
     private final AtomicInteger waiting = new AtomicInteger();
 
-    private volatile boolean cancelled;
-
     // Confined to the thread that currently calls the service's side.
     private @Nullable Metadata headers;
     private @Nullable InputStream message;
-    private boolean headersSent;
-    private boolean closed;
+    private Sent sent = Sent.NOTHING;
 
     /** @param compression of the responses; null for none */
     StreamCall(
             GrpcStream stream,
-            MethodDescriptor<Q, A> method,
-            Attributes attributes,
+            ServerMethodDefinition<Q, A> method,
+            Context.CancellableContext context,
             @Nullable String authority,
             @Nullable Compression compression) {
+        super(method, stream.connection.attributes, context);
         this.stream = stream;
-        this.method = method;
-        this.attributes = attributes;
         this.authority = authority;
-        this.singleResponse = method.getType().serverSendsOneMessage();
+        this.singleResponse = method.getMethodDescriptor().getType().serverSendsOneMessage();
         this.compression = compression;
     }
 
@@ -70,24 +70,24 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
     }
 
     @Override
-    public void sendHeaders(Metadata sent) {
-        if (headersSent || closed) {
+    public void sendHeaders(Metadata first) {
+        if (sent != Sent.NOTHING) {
             throw new IllegalStateException("headers already sent, or call is closed");
         }
-        headersSent = true;
+        sent = Sent.HEADERS;
         if (compression != null) {
-            compression.announce(sent);
+            compression.announce(first);
         }
         if (singleResponse) {
-            headers = sent;
+            headers = first;
         } else {
-            stream.onLoop(() -> stream.sendHeaders(sent));
+            stream.onLoop(() -> stream.sendHeaders(first));
         }
     }
 
     @Override
     public void sendMessage(A response) {
-        if (!headersSent || closed) {
+        if (sent != Sent.HEADERS) {
             throw new IllegalStateException("headers not sent, or call is closed");
         }
         if (singleResponse) {
@@ -97,7 +97,7 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
             message = encoded(response);
             return;
         }
-        if (cancelled) {
+        if (isCancelled()) {
             return;
         }
         InputStream bytes = encoded(response);
@@ -107,10 +107,10 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void close(Status status, Metadata trailers) {
-        if (closed) {
+        if (sent == Sent.STATUS) {
             throw new IllegalStateException("call is already closed");
         }
-        closed = true;
+        sent = Sent.STATUS;
         Metadata first = headers;
         InputStream response = message;
         // Work that is still queued may keep this call after its end, but must not keep the response.
@@ -131,8 +131,19 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
         stream.onLoop(() -> stream.respond(first, last, status, trailers));
     }
 
+    /** An exception that carries a status, such as that of a malformed request, is an answer and is not logged. */
+    @Override
+    protected void onFailure(Throwable failure) {
+        Status status = Status.fromThrowable(failure);
+        boolean unexpected = status.getCode() == Status.Code.UNKNOWN;
+        if (unexpected) {
+            logFailure(failure);
+        }
+        stream.fail(unexpected && status.getDescription() == null ? APPLICATION_ERROR.withCause(failure) : status);
+    }
+
     private InputStream encoded(A response) {
-        InputStream bytes = sized(method.streamResponse(response));
+        InputStream bytes = sized(getMethodDescriptor().streamResponse(response));
         try {
             return compression == null ? bytes : compression.compress(bytes);
         } catch (IOException e) {
@@ -180,7 +191,7 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public boolean isReady() {
-        return !cancelled && waiting.get() < READY_BYTES && stream.hasRoom();
+        return !isCancelled() && waiting.get() < READY_BYTES && stream.hasRoom();
     }
 
     /** Subtracts written bytes. Returns whether the call has become ready by that. */
@@ -190,33 +201,13 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> {
     }
 
     @Override
-    public boolean isCancelled() {
-        return cancelled;
-    }
-
-    /** Marks the call as cancelled. */
-    void cancelled() {
-        cancelled = true;
-    }
-
-    @Override
-    public MethodDescriptor<Q, A> getMethodDescriptor() {
-        return method;
-    }
-
-    @Override
-    public Attributes getAttributes() {
-        return attributes;
-    }
-
-    @Override
     public @Nullable String getAuthority() {
         return authority;
     }
 
     @Override
     public SecurityLevel getSecurityLevel() {
-        return attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
+        return getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
                 ? SecurityLevel.NONE
                 : SecurityLevel.PRIVACY_AND_INTEGRITY;
     }

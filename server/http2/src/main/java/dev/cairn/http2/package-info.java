@@ -6,8 +6,9 @@
  * {@code dev.cairn.it.conformance}).
  *
  * <p>Read first: {@link dev.cairn.http2.GrpcConnection} (one connection, and the map of its parts), then
- * {@link dev.cairn.http2.GrpcStream} (the stream of one call), {@link dev.cairn.http2.StreamCall} (the service's side
- * of a call) and {@link dev.cairn.http2.GrpcConnections} (all connections of a port, and how they end).
+ * {@link dev.cairn.http2.ServedCall} (the life cycle of a call), {@link dev.cairn.http2.GrpcStream} (the stream of one
+ * call), {@link dev.cairn.http2.StreamCall} (the service's side of a call) and {@link dev.cairn.http2.GrpcConnections}
+ * (all connections of a port, and how they end).
  * {@link dev.cairn.http2.PortMemory} bounds what clients make the server hold, over HTTP/1 too.
  *
  * <p>The protocols are RFC 9113 (HTTP/2), RFC 7541 (header compression, with Netty's decoder) and "gRPC over HTTP2".

@@ -75,6 +75,9 @@ final class EchoServer implements AutoCloseable {
     /** Method and status code of each closed stream, as reported to the tracer. */
     final Queue<String> ended = new ConcurrentLinkedQueue<>();
 
+    /** Number of calls whose service has begun to wait for a cancellation. */
+    final AtomicInteger cancellable = new AtomicInteger();
+
     /** Number of calls whose service was notified of the cancellation. */
     final AtomicInteger cancelled = new AtomicInteger();
 
@@ -278,6 +281,7 @@ final class EchoServer implements AutoCloseable {
     }
 
     private void onCancel(StreamObserver<byte[]> call) {
+        cancellable.incrementAndGet();
         ((ServerCallStreamObserver<byte[]>) call).setOnCancelHandler(cancelled::incrementAndGet);
     }
 

@@ -110,6 +110,18 @@ class HostileClientTest {
         }
     }
 
+    /** A service that started after the end of its call would never be told to release what it holds. */
+    @Test
+    void shouldNotStartACallWhoseDeadlineHasPassedOnArrival() throws IOException {
+        endsStream(
+                Http2.CANCEL,
+                client -> client.frame(
+                        Http2.HEADERS, Http2.END_HEADERS, 1, Frames.block("/test.Echo/Talk", "grpc-timeout", "0n")));
+
+        assertThat(server.ended).contains("test.Echo/Talk DEADLINE_EXCEEDED");
+        assertThat(server.cancellable).hasValue(0);
+    }
+
     @Test
     void shouldEndStreamsThatBreakTheRules() throws IOException {
         endsStream(Http2.PROTOCOL_ERROR, client -> client.frame(Http2.HEADERS, Http2.END_HEADERS, 1, 0x83, 0x86));

@@ -245,7 +245,7 @@ public final class Gateway implements HttpHandler {
             GatewayCall.Requests<Q> requests,
             GatewayCall.Output output) {
         ServerStreamTracer tracer = tracers.newServerStreamTracer(method.getFullMethodName(), headers.metadata());
-        return new GatewayCall<>(
+        return GatewayCall.create(
                 methods.require(method), method, connection, tracer, requests, output, messageBytesMax, console);
     }
 

@@ -3,6 +3,7 @@ package dev.cairn.transport.gateway;
 import com.google.protobuf.Message;
 import dev.cairn.http2.ConnectionMemory;
 import dev.cairn.http2.ResponsePermits;
+import dev.cairn.http2.ServedCall;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.calls.Response;
 import dev.cairn.transport.http.HttpConnection;
@@ -11,7 +12,6 @@ import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
@@ -27,13 +27,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A call of a service for a client that uses JSON, without a transport in between. To the service it is a normal call:
- * it is notified when the client can read more, when the deadline has passed and when the client has disconnected, and
- * its messages are counted like gRPC's.
+ * A call of a service for a client that uses JSON, without a transport in between. The service is notified when the
+ * client can read more, and the call is cancelled when its deadline has passed or the client has disconnected.
  *
  * <p>Confined to the event loop of the client's connection, except for the methods that the service calls: it may
  * respond from any thread, and its responses are submitted to the event loop in order. Requests are read one at a time,
@@ -42,9 +39,7 @@ import org.slf4j.LoggerFactory;
  * @param <Q> the request
  * @param <S> the response as the service sends it, which may be encoded already
  */
-final class GatewayCall<Q, S> extends ServerCall<Q, S> {
-    private static final Logger LOG = LoggerFactory.getLogger(GatewayCall.class);
-
+final class GatewayCall<Q, S> extends ServedCall<Q, S> {
     /** Responses with a longer encoding are converted piece by piece. */
     static final int WHOLE_BYTES_MAX = 64 << 10;
 
@@ -85,45 +80,40 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
         default void close() {}
     }
 
-    private final ServerMethodDefinition<Q, S> definition;
+    /** The state of the loop that passes requests to the service. */
+    private enum Pump {
+        /** The service has not started. */
+        UNSTARTED,
+        IDLE,
+        /** The loop is further up in the stack, and will see whatever has changed. */
+        RUNNING,
+        /** The service has been told that there are no more requests. */
+        HALF_CLOSED
+    }
+
     private final MethodDescriptor<Q, ? extends Message> typedMethod;
     private final HttpConnection connection;
     private final ScheduledExecutorService eventLoop;
-    private final ServerStreamTracer tracer;
     private final Requests<Q> requests;
     private final Output output;
     private final int messageBytesMax;
-    private final Context.CancellableContext context;
 
     /** Ends when the call holds no response any more. A long one is still being written after the call has ended. */
-    private final Context.CancellableContext sending = Context.ROOT.withCancellation();
+    private final Context.CancellableContext sending;
 
-    private final Attributes attributes;
+    /** The number of responses that the service has sent and the event loop has not taken yet. */
     private final AtomicInteger unsent = new AtomicInteger();
 
-    private ServerCall.@Nullable Listener<Q> service;
+    private Pump pumpState = Pump.UNSTARTED;
     private @Nullable Future<?> deadline;
-    private int wanted;
-    private int received;
-    private int sent;
     private int openMessages;
-    private boolean halfClosed;
-    private boolean pumping;
     private boolean wasReady;
-
-    /**
-     * The call has ended, and further responses are ignored. Volatile because the service reads it from its own
-     * threads.
-     */
-    private volatile boolean ended;
-
-    private volatile boolean cancelled;
 
     /**
      * @param typedMethod the same method with the generated response class, which the output needs
      * @param messageBytesMax maximum length of a request in its binary form
      */
-    GatewayCall(
+    static <Q, S> GatewayCall<Q, S> create(
             ServerMethodDefinition<Q, S> definition,
             MethodDescriptor<Q, ? extends Message> typedMethod,
             HttpConnection connection,
@@ -132,24 +122,42 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             Output output,
             int messageBytesMax,
             boolean console) {
-        this.definition = definition;
-        this.typedMethod = typedMethod;
-        this.connection = connection;
-        this.eventLoop = connection.eventLoop();
-        this.context = ResponsePermits.ofCall(connection.memory(), sending).withCancellation();
-        this.tracer = tracer;
-        this.requests = requests;
-        this.output = output;
-        this.messageBytesMax = messageBytesMax;
         // Without the TLS session: its certificate would authenticate the caller, and etcd's gateway does not pass it
         // on either.
-        this.attributes = Attributes.newBuilder()
-                .set(CallAttributes.EVENT_LOOP, eventLoop)
+        Attributes attributes = Attributes.newBuilder()
+                .set(CallAttributes.EVENT_LOOP, connection.eventLoop())
                 .set(ConnectionMemory.KEY, connection.memory())
                 .set(HttpOrigin.KEY, new HttpOrigin(console, connection.session()))
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.remoteAddress())
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, connection.localAddress())
                 .build();
+        Context.CancellableContext sending = Context.ROOT.withCancellation();
+        GatewayCall<Q, S> call = new GatewayCall<>(
+                definition, typedMethod, connection, attributes, sending, requests, output, messageBytesMax);
+        call.traceWith(tracer);
+        return call;
+    }
+
+    private GatewayCall(
+            ServerMethodDefinition<Q, S> definition,
+            MethodDescriptor<Q, ? extends Message> typedMethod,
+            HttpConnection connection,
+            Attributes attributes,
+            Context.CancellableContext sending,
+            Requests<Q> requests,
+            Output output,
+            int messageBytesMax) {
+        super(
+                definition,
+                attributes,
+                ResponsePermits.ofCall(connection.memory(), sending).withCancellation());
+        this.typedMethod = typedMethod;
+        this.connection = connection;
+        this.eventLoop = connection.eventLoop();
+        this.sending = sending;
+        this.requests = requests;
+        this.output = output;
+        this.messageBytesMax = messageBytesMax;
     }
 
     /** Starts the call. Must be called once, on the event loop. */
@@ -164,8 +172,9 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             }
             deadline = eventLoop.schedule(this::expire, timeout.toNanos(), TimeUnit.NANOSECONDS);
         }
-        guarded(() -> {
-            service = definition.getServerCallHandler().startCall(this, headers.metadata());
+        whileOpen(() -> {
+            startService(headers.metadata());
+            pumpState = Pump.IDLE;
             notifyReady();
         });
         pump();
@@ -191,9 +200,8 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
 
     /** Ends the call and ignores further responses of the service. Earlier ones are still written. */
     void giveUp() {
-        if (!ended) {
+        if (markCancelled()) {
             end(Status.CANCELLED);
-            cancelService(null);
         }
     }
 
@@ -203,76 +211,62 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
 
     /** Answers the client with an error before the service has closed the call. */
     private void abort(Status status) {
-        if (!ended) {
-            finish(status);
-            // Only the cause tells interceptors why the call has ended.
-            cancelService(status.asRuntimeException());
+        if (markCancelled()) {
+            end(status);
+            output.close(status);
         }
     }
 
-    private void cancelService(@Nullable Throwable cause) {
-        cancelled = true;
-        context.cancel(cause);
-        Listener<Q> to = service;
-        if (to != null) {
-            context.run(to::onCancel);
-        }
+    @Override
+    protected void onFailure(Throwable failure) {
+        logFailure(failure);
+        abort(APPLICATION_ERROR);
     }
 
+    /** This precedes the close of the output, so that the metrics count a call before its client has the answer. */
     private void end(Status status) {
-        ended = true;
         requests.close();
         endSendingIfDone();
-        Future<?> timer = deadline;
-        if (timer != null) {
-            timer.cancel(false);
+        if (deadline != null) {
+            deadline.cancel(false);
         }
-        tracer.streamClosed(status);
+        reportEnd(status);
     }
 
     /** Passes requests to the service, as long as it wants more and its responses are read. */
     private void pump() {
-        Listener<Q> to = service;
-        if (to == null || pumping) {
+        if (pumpState != Pump.IDLE) {
             return;
         }
-        pumping = true;
+        pumpState = Pump.RUNNING;
+        Pump after = Pump.IDLE;
         try {
-            while (!ended && !halfClosed && unsent.get() == 0 && output.isReady()) {
-                if (requests.isOver()) {
-                    halfClosed = true;
-                    guarded(to::onHalfClose);
-                    return;
-                }
-                if (wanted == 0) {
-                    return;
-                }
-                Q request = requests.next();
+            while (isReady()) {
+                Q request = hasDemand() && !requests.isOver() ? requests.next() : null;
                 if (request == null) {
-                    if (requests.isOver()) {
-                        continue;
-                    }
-                    return;
+                    break;
                 }
-                deliver(to, request);
+                deliver(request);
+            }
+            if (isReady() && requests.isOver()) {
+                after = Pump.HALF_CLOSED;
+                whileOpen(listener()::onHalfClose);
             }
         } catch (StatusRuntimeException e) {
             abort(e.getStatus());
         } finally {
-            pumping = false;
+            pumpState = after;
         }
     }
 
-    private void deliver(Listener<Q> to, Q request) {
+    private void deliver(Q request) {
         int size = ((Message) request).getSerializedSize();
         if (size > messageBytesMax) {
-            abort(tooLong(size, messageBytesMax));
+            refuse(size, messageBytesMax);
             return;
         }
-        wanted--;
-        tracer.inboundMessage(received++);
-        tracer.inboundUncompressedSize(size);
-        guarded(() -> to.onMessage(request));
+        countRequest(size);
+        whileOpen(() -> listener().onMessage(request));
     }
 
     /** Ends the call because the client has sent a request that is too long. */
@@ -289,32 +283,9 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
         boolean ready = isReady();
         boolean becameReady = ready && !wasReady;
         wasReady = ready;
-        Listener<Q> to = service;
-        if (becameReady && to != null) {
-            guarded(to::onReady);
+        if (becameReady) {
+            whileOpen(listener()::onReady);
         }
-    }
-
-    /** An exception from the service ends only this call. */
-    private void guarded(Runnable event) {
-        if (ended) {
-            return;
-        }
-        try {
-            context.run(event);
-        } catch (RuntimeException e) {
-            LOG.atError()
-                    .setMessage("gateway call failed")
-                    .addKeyValue("method", typedMethod.getFullMethodName())
-                    .setCause(e)
-                    .log();
-            abort(Status.UNKNOWN.withDescription("Application error processing RPC"));
-        }
-    }
-
-    private void finish(Status status) {
-        end(status);
-        output.close(status);
     }
 
     /** Returns false if the event loop has ended, and with it all connections. */
@@ -323,7 +294,8 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             eventLoop.execute(task);
             return true;
         } catch (RejectedExecutionException e) {
-            cancelled = true;
+            // The service can stop its work, but no thread is left to report the end.
+            markCancelled();
             return false;
         }
     }
@@ -331,7 +303,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     @Override
     public void request(int count) {
         onLoop(() -> {
-            wanted = (int) Math.min(Integer.MAX_VALUE, (long) wanted + count);
+            addDemand(count);
             pump();
         });
     }
@@ -345,10 +317,10 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     public void sendMessage(S message) {
         unsent.incrementAndGet();
         boolean taken = onLoop(() -> {
-            if (ended) {
-                Response.discard(definition.getMethodDescriptor(), message);
+            if (!isOpen()) {
+                Response.discard(getMethodDescriptor(), message);
             }
-            guarded(() -> {
+            whileOpen(() -> {
                 wasReady = false;
                 forward(message);
             });
@@ -357,36 +329,31 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             pump();
         });
         if (!taken) {
-            Response.discard(definition.getMethodDescriptor(), message);
+            Response.discard(getMethodDescriptor(), message);
         }
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
         onLoop(() -> {
-            if (ended) {
-                return;
+            if (markCompleted()) {
+                end(status);
+                output.close(status);
             }
-            finish(status);
-            Listener<Q> to = service;
-            if (to != null) {
-                context.run(to::onComplete);
-            }
-            context.cancel(null);
         });
     }
 
     /** Writes a response. If the service sends it as encoded bytes, these are decoded again. */
     private void forward(S message) {
         if (message instanceof Message known && known.getSerializedSize() <= WHOLE_BYTES_MAX) {
-            count(known.getSerializedSize());
+            countResponse(known.getSerializedSize());
             output.message(known);
             return;
         }
-        InputStream encoded = definition.getMethodDescriptor().streamResponse(message);
+        InputStream encoded = getMethodDescriptor().streamResponse(message);
         try {
             int length = encoded.available();
-            count(length);
+            countResponse(length);
             if (length > WHOLE_BYTES_MAX) {
                 output.message(new LongMessage(type(), new OpenMessage(encoded), length, preview(message, encoded)));
                 return;
@@ -400,7 +367,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
     }
 
     private void endSendingIfDone() {
-        if (ended && openMessages == 0) {
+        if (hasEnded() && openMessages == 0) {
             sending.cancel(null);
         }
     }
@@ -429,13 +396,8 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
             return previewable.preview();
         }
         return message instanceof Message && !typedMethod.getType().serverSendsOneMessage()
-                ? definition.getMethodDescriptor().streamResponse(message)
+                ? getMethodDescriptor().streamResponse(message)
                 : null;
-    }
-
-    private void count(int length) {
-        tracer.outboundMessage(sent++);
-        tracer.outboundUncompressedSize(length);
     }
 
     private Message type() {
@@ -445,21 +407,6 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> {
 
     @Override
     public boolean isReady() {
-        return !ended && unsent.get() == 0 && output.isReady();
-    }
-
-    @Override
-    public boolean isCancelled() {
-        return cancelled;
-    }
-
-    @Override
-    public MethodDescriptor<Q, S> getMethodDescriptor() {
-        return definition.getMethodDescriptor();
-    }
-
-    @Override
-    public Attributes getAttributes() {
-        return attributes;
+        return isOpen() && unsent.get() == 0 && output.isReady();
     }
 }

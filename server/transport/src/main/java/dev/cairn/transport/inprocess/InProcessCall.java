@@ -1,5 +1,6 @@
 package dev.cairn.transport.inprocess;
 
+import dev.cairn.http2.ServedCall;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.calls.Response;
 import io.grpc.Attributes;
@@ -7,16 +8,12 @@ import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One call, as both its service and its caller see it. The service gets its events on the event loop. The
@@ -26,28 +23,21 @@ import org.slf4j.LoggerFactory;
  * @param <S> the response as the service sends it, which may be encoded already
  * @param <R> the response as the caller reads it
  */
-final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStream<Q> {
-    private static final Logger LOG = LoggerFactory.getLogger(InProcessCall.class);
+final class InProcessCall<Q, S, R> extends ServedCall<Q, S> implements ClientStream<Q> {
+    /** The metrics count the bytes of the network, and these messages never cross it. */
+    private static final long NO_BYTES = 0;
 
-    private final ServerMethodDefinition<Q, S> served;
     private final MethodDescriptor<Q, R> expected;
     private final Executor eventLoop;
     private final ServerStreamTracer.Factory tracers;
     private final ClientStream.Listener<R> caller;
     private final Set<InProcessCall<?, ?, ?>> open;
-    private final Attributes attributes;
-    private final Context.CancellableContext context;
-    private final AtomicBoolean ended = new AtomicBoolean();
-    private volatile boolean cancelled;
+
+    /** Whether the caller has asked for the next response. */
     private volatile boolean ready = true;
 
-    // Confined to the event loop.
-    private ServerCall.Listener<Q> service = new ServerCall.Listener<>() {};
-    private ServerStreamTracer tracer = new ServerStreamTracer() {};
+    /** The request that waits for the service's demand. Confined to the event loop. */
     private @Nullable Q offered;
-    private long wanted;
-    private int requests;
-    private int responses;
 
     /** @param open the call removes itself at its end */
     InProcessCall(
@@ -58,14 +48,16 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
             ClientStream.Listener<R> caller,
             Set<InProcessCall<?, ?, ?>> open,
             Context parent) {
-        this.context = parent.withCancellation();
-        this.served = served;
+        super(served, attributesOf(eventLoop), parent.withCancellation());
         this.expected = expected;
         this.eventLoop = eventLoop;
         this.tracers = tracers;
         this.caller = caller;
         this.open = open;
-        this.attributes = Attributes.newBuilder()
+    }
+
+    private static Attributes attributesOf(Executor eventLoop) {
+        return Attributes.newBuilder()
                 .set(CallAttributes.EVENT_LOOP, eventLoop)
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, InProcessPort.ADDRESS)
                 .build();
@@ -74,8 +66,8 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
     void begin(Metadata headers, Q request) {
         onLoop(() -> {
             offered = request;
-            tracer = tracers.newServerStreamTracer(expected.getFullMethodName(), headers);
-            service = served.getServerCallHandler().startCall(this, headers);
+            traceWith(tracers.newServerStreamTracer(expected.getFullMethodName(), headers));
+            startService(headers);
         });
     }
 
@@ -90,20 +82,19 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
     @Override
     public void request(int count) {
         onLoop(() -> {
-            wanted += count;
+            addDemand(count);
             deliver();
         });
     }
 
     private void deliver() {
         Q request = offered;
-        if (request != null && wanted > 0) {
+        if (request != null && hasDemand()) {
             offered = null;
-            wanted--;
-            tracer.inboundMessage(requests++);
-            service.onMessage(request);
-            if (expected.getType().clientSendsOneMessage() && !ended.get()) {
-                service.onHalfClose();
+            countRequest(NO_BYTES);
+            listener().onMessage(request);
+            if (expected.getType().clientSendsOneMessage() && isOpen()) {
+                listener().onHalfClose();
             }
         }
     }
@@ -112,7 +103,7 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
     public void next() {
         onLoop(() -> {
             ready = true;
-            service.onReady();
+            listener().onReady();
         });
     }
 
@@ -125,14 +116,14 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
     public void sendMessage(S message) {
         ready = false;
         if (!expected.getType().serverSendsOneMessage()) {
-            eventLoop.execute(() -> tracer.outboundMessage(responses++));
+            eventLoop.execute(() -> countResponse(NO_BYTES));
         }
         caller.onResponse(new Response<>(getMethodDescriptor(), message, expected));
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
-        if (ended.compareAndSet(false, true)) {
+        if (markCompleted()) {
             end(status);
         }
     }
@@ -144,8 +135,7 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
 
     /** Ends the call against the will of its service. */
     void abort(Status status) {
-        if (ended.compareAndSet(false, true)) {
-            cancelled = true;
+        if (markCancelled()) {
             end(status);
         }
     }
@@ -154,15 +144,11 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
         open.remove(this);
         caller.onClose(status);
         eventLoop.execute(() -> {
+            // The only response of a call is counted here, which saves a task.
             if (status.isOk() && expected.getType().serverSendsOneMessage()) {
-                tracer.outboundMessage(0);
+                countResponse(NO_BYTES);
             }
-            tracer.streamClosed(status);
-            try {
-                context.run(cancelled ? service::onCancel : service::onComplete);
-            } finally {
-                context.cancel(null);
-            }
+            reportEnd(status);
         });
     }
 
@@ -170,40 +156,15 @@ final class InProcessCall<Q, S, R> extends ServerCall<Q, S> implements ClientStr
         eventLoop.execute(() -> whileOpen(event));
     }
 
-    /** An exception from the service ends only this call. */
-    private void whileOpen(Runnable event) {
-        if (ended.get()) {
-            return;
-        }
-        try {
-            context.run(event);
-        } catch (RuntimeException e) {
-            LOG.atError()
-                    .setMessage("call in the process failed")
-                    .addKeyValue("method", expected.getFullMethodName())
-                    .setCause(e)
-                    .log();
-            abort(Status.INTERNAL.withDescription(e.toString()).withCause(e));
-        }
+    /** The caller is in the same process, so it may see the exception. */
+    @Override
+    protected void onFailure(Throwable failure) {
+        logFailure(failure);
+        abort(Status.INTERNAL.withDescription(failure.toString()).withCause(failure));
     }
 
     @Override
     public boolean isReady() {
-        return ready && !ended.get();
-    }
-
-    @Override
-    public boolean isCancelled() {
-        return cancelled;
-    }
-
-    @Override
-    public MethodDescriptor<Q, S> getMethodDescriptor() {
-        return served.getMethodDescriptor();
-    }
-
-    @Override
-    public Attributes getAttributes() {
-        return attributes;
+        return ready && isOpen();
     }
 }

@@ -169,7 +169,7 @@ class GatewayCallTest {
             };
         });
         return onLoop(() -> {
-            GatewayCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = new GatewayCall<>(
+            GatewayCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = GatewayCall.create(
                     definition,
                     LeaseGrpc.getLeaseKeepAliveMethod(),
                     new Connection(),
