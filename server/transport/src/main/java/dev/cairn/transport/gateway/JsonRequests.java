@@ -24,19 +24,37 @@ import org.jspecify.annotations.Nullable;
  * ignored. A dense request is decoded in a pool, and later ones wait for it. Confined to the event loop of the call.
  */
 final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
-    private JsonFramer framer;
+    private enum State {
+        /** The data that has arrived may hold a whole request. */
+        READING,
+        /** The next request has not arrived completely. */
+        AWAITING_DATA,
+        /** The next request is dense. The state lasts from its wait for memory until its outcome is taken. */
+        DECODING,
+        /** The only request has been read, and the call has not taken it. Further data is discarded. */
+        HOLDING_ONLY,
+        /** There are no more requests. Further data is discarded. */
+        ENDED
+    }
+
+    /** How much of the client's data has arrived. */
+    private enum Input {
+        ARRIVING,
+        COMPLETE,
+        /** All data came as the body of an HTTP request, and is counted with that. */
+        WHOLE_BODY
+    }
+
     private final ConnectionMemory memory;
     private final MessageReader reader;
     private final Holding held;
     private final Executor decoder;
     private final Executor eventLoop;
     private final Message prototype;
+    private State state = State.READING;
+    private Input input = Input.ARRIVING;
+    private JsonFramer framer;
     private @Nullable Q only;
-    private boolean wholeBody;
-    private boolean complete;
-    private boolean one;
-    private boolean over;
-    private boolean starved;
     private Runnable whenTaken = () -> {};
     private Runnable whenDecoded = () -> {};
 
@@ -46,10 +64,10 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     /** The text of that request, unless it is counted as a body. */
     private final Holding denseText;
 
-    /** The dense request that is next; null if there is none. */
+    /** The pool's work on that request. */
     private @Nullable OffloadedTask<?, ?> decoding;
 
-    /** The outcome of {@link #decoding}, once the pool has finished it. */
+    /** The outcome of that request, once it is decoded or refused. */
     private @Nullable CheckedSupplier<Message, JsonFormatException> decoded;
 
     JsonRequests(
@@ -80,29 +98,34 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
 
     /** Adds all JSON at once. It is the body of an HTTP request, and is counted with that. */
     void addWholeBody(byte[] json) {
-        wholeBody = true;
         add(json);
-        complete();
+        input = Input.WHOLE_BODY;
     }
 
     /** Adds more JSON. Data after the last request is discarded. */
     void add(byte[] json) {
-        starved = false;
-        if (!over && !one) {
+        if (state == State.AWAITING_DATA) {
+            state = State.READING;
+        }
+        if (takesData()) {
             framer.add(json);
         }
+    }
+
+    private boolean takesData() {
+        return state != State.HOLDING_ONLY && state != State.ENDED;
     }
 
     /**
      * Counts the data that waits for more data, or for the call. Data that came with the request is counted with it.
      */
     void count() {
-        held.resize(over || one ? 0 : PortMemory.countOfBody(framer.capacity()));
+        held.resize(takesData() ? PortMemory.countOfBody(framer.capacity()) : 0);
     }
 
     @Override
     public void close() {
-        over = true;
+        state = State.ENDED;
         framer = newFramer();
         held.release();
         releaseDense();
@@ -114,17 +137,17 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
 
     /** No more data will be added. */
     void complete() {
-        complete = true;
+        input = Input.COMPLETE;
     }
 
     /** Whether the call is waiting for a request of which only a part has arrived. */
-    boolean isStarved() {
-        return starved;
+    boolean awaitsData() {
+        return state == State.AWAITING_DATA;
     }
 
     /** Number of bytes that have arrived and have not been read. */
     int held() {
-        return over || one ? 0 : framer.held();
+        return takesData() ? framer.held() : 0;
     }
 
     /**
@@ -136,24 +159,21 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
      */
     boolean takeOnly() throws JsonFormatException {
         Message request = read();
-        if (request == null && (isDecoding() || !complete)) {
+        if (request == null && !isExhausted()) {
             return false;
         }
         only = typed(request == null ? prototype : request);
-        one = true;
+        state = State.HOLDING_ONLY;
         framer = newFramer();
         return true;
     }
 
     @Override
     public @Nullable Q next() {
-        if (over) {
-            return null;
-        }
-        if (one) {
+        if (state == State.HOLDING_ONLY) {
             Q request = only;
             only = null;
-            over = true;
+            state = State.ENDED;
             return request;
         }
         try {
@@ -163,8 +183,9 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
                 whenTaken.run();
                 return typed(request);
             }
-            over = complete && !isDecoding();
-            if (starved && held() > 0) {
+            if (isExhausted()) {
+                state = State.ENDED;
+            } else if (awaitsData() && held() > 0) {
                 // Reading may be paused. It resumes in a task, because it may add data at once.
                 eventLoop.execute(whenTaken);
             }
@@ -174,22 +195,38 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
         return null;
     }
 
-    /** Returns null if the next request has not arrived completely, or is being decoded. */
+    /** Whether the next request lacks data that will never come. */
+    private boolean isExhausted() {
+        return awaitsData() && input != Input.ARRIVING;
+    }
+
+    /** Returns null if no request is available now. The state then gives the reason. */
     private @Nullable Message read() throws JsonFormatException {
+        return switch (state) {
+            case READING, AWAITING_DATA -> readFromData();
+            case DECODING -> takeDecoded();
+            case HOLDING_ONLY, ENDED -> null;
+        };
+    }
+
+    private @Nullable Message takeDecoded() throws JsonFormatException {
         CheckedSupplier<Message, JsonFormatException> outcome = decoded;
-        if (outcome != null) {
-            decoded = null;
-            decoding = null;
-            return outcome.get();
-        }
-        if (isDecoding()) {
+        if (outcome == null) {
             return null;
         }
-        byte[] json = framer.next(complete);
+        state = State.READING;
+        decoded = null;
+        decoding = null;
+        return outcome.get();
+    }
+
+    private @Nullable Message readFromData() throws JsonFormatException {
+        byte[] json = framer.next(input != Input.ARRIVING);
         if (json == null) {
-            starved = true;
+            state = State.AWAITING_DATA;
             return null;
         }
+        state = State.READING;
         if (framer.decodedBytes() == 0) {
             return reader.read(json, prototype);
         }
@@ -198,6 +235,8 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     }
 
     private void decodeInPool(byte[] json, long decodedBytes) {
+        state = State.DECODING;
+        boolean wholeBody = input == Input.WHOLE_BODY;
         if (!wholeBody) {
             // These bytes are no longer arriving, so their wait must not be taken for a stall of the client.
             count();
@@ -221,10 +260,6 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
             };
             whenDecoded.run();
         }
-    }
-
-    private boolean isDecoding() {
-        return decoding != null || (dense != null && dense.isWaiting());
     }
 
     private void releaseDense() {
@@ -263,7 +298,7 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
 
     @Override
     public boolean isOver() {
-        return over;
+        return state == State.ENDED;
     }
 
     @SuppressWarnings("unchecked") // The prototype has the request type of the method.

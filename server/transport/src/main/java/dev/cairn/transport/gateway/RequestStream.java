@@ -38,7 +38,7 @@ final class RequestStream {
         }
         requests.count();
         // Do not pause while the call waits for a value that is incomplete.
-        boolean pause = held > HELD_BYTES_MAX && !requests.isStarved();
+        boolean pause = held > HELD_BYTES_MAX && !requests.awaitsData();
         if (pause != paused) {
             paused = pause;
             reading.accept(!pause);
