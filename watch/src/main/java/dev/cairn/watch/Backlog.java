@@ -1,21 +1,19 @@
 package dev.cairn.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.HeldHistory;
 import dev.cairn.watch.Watcher.State;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pending events of one stream's watchers: references to shared events, within a budget of bytes. Thread-safe: the
- * apply loop and the catch-up thread append, the stream's executor removes. One lock guards the backlog and the fields
- * of the stream's watchers that are marked so. It is held for a few steps only, and taken after the publisher's lock
- * where both are needed.
+ * The pending events of one stream's watchers: references to shared events, within a {@link StreamBudget}.
+ * Thread-safe: the apply loop and the catch-up thread append, the stream's executor removes. One lock guards the
+ * backlog and the fields of the stream's watchers that are marked so. It is held for a few steps only, and taken after
+ * the publisher's lock where both are needed.
  *
  * <h2>Budget</h2>
  *
@@ -28,9 +26,8 @@ import org.jspecify.annotations.Nullable;
  * A watcher that reads the log does not exceed {@code revisionBytesMax} either: it gets a longer revision as a
  * {@link LongRevision}. That is appended regardless of the budget, in place of the events that it has just released.
  *
- * <p>All backlogs are counted in the account for events. While that is full, a stream whose transport is not ready gets
- * no events, and the others have a small part of their budget. So clients that do not read cannot exceed the account,
- * however many they are, and cannot stop those that read.
+ * <p>While the account for events is full, a stream whose transport is not ready gets no events. So clients that do not
+ * read cannot exceed the account, however many they are.
  *
  * <p>Each response with events lets {@code resumedPerResponse} parked watchers read again, those that have waited
  * longest. So the attempts that find no room are in proportion to what is sent, even if a revision fits for only one
@@ -59,21 +56,6 @@ import org.jspecify.annotations.Nullable;
 final class Backlog {
     /** The charge for a watcher's reference to an event. */
     private static final int REFERENCE_BYTES = 16;
-
-    /**
-     * The budget divided by this is reserved for watchers that hold less than that. Otherwise a watcher of large values
-     * takes all room as soon as it is free, and the others fall behind until their revisions are compacted.
-     */
-    private static final int RESERVED_FRACTION = 4;
-
-    /** While the account is full, a stream's budget is divided by this. */
-    private static final int REDUCED_FRACTION = 16;
-
-    /**
-     * A stream that keeps up updates the account, which all threads share, only when its charge has changed by more
-     * than its budget divided by this.
-     */
-    private static final int REPORTED_FRACTION = 64;
 
     /** An event that this stream's watchers reference. It is charged while there are references. */
     static final class Slot {
@@ -116,8 +98,6 @@ final class Backlog {
     private final Runnable drain;
     private final WatchOptions options;
     private final WatchCounters counters;
-    private final MemoryAccount memory;
-    private final LongConsumer overdraft;
 
     private final Object lock = new Object();
 
@@ -137,11 +117,7 @@ final class Backlog {
     private @Nullable Slot lastSlot;
 
     @GuardedBy("lock")
-    private long chargedBytes;
-
-    /** The part of the charged bytes that is counted in the account. */
-    @GuardedBy("lock")
-    private long reportedBytes;
+    private final StreamBudget budget;
 
     @GuardedBy("lock")
     private long references;
@@ -153,10 +129,6 @@ final class Backlog {
     /** A watcher became LIVE, possibly with nothing to send, so the next drain must resume a parked one. */
     @GuardedBy("lock")
     private boolean resumeDue;
-
-    /** This stream's part of the overdraft of {@link CatchUp}. While it is not 0, a drain is due. */
-    @GuardedBy("lock")
-    private long overdrawnBytes;
 
     /** A drain was submitted to the executor and has not started. */
     @GuardedBy("lock")
@@ -176,19 +148,9 @@ final class Backlog {
     @GuardedBy("lock")
     private boolean closed;
 
-    /**
-     * @param drain the task that the executor runs when there is something to send
-     * @param overdraft {@link CatchUp#overdraw}
-     */
-    Backlog(
-            WatchOutput output,
-            Runnable drain,
-            WatchOptions options,
-            WatchCounters counters,
-            MemoryAccount memory,
-            LongConsumer overdraft) {
-        this.memory = memory;
-        this.overdraft = overdraft;
+    /** @param drain the task that the executor runs when there is something to send */
+    Backlog(WatchOutput output, Runnable drain, WatchOptions options, WatchCounters counters, StreamBudget budget) {
+        this.budget = budget;
         this.output = output;
         this.drain = drain;
         this.options = options;
@@ -307,9 +269,8 @@ final class Backlog {
                 return false;
             }
             if (append(watcher, event)) {
-                if (!blocked && isHubFull() && chargedBytes > budgetBytes()) {
-                    overdrawnBytes += event.cost();
-                    overdraft.accept(event.cost());
+                if (!blocked) {
+                    budget.overdrawIfExceeded(event.cost());
                 }
                 return true;
             }
@@ -449,7 +410,7 @@ final class Backlog {
             boolean resume = blocked || resumeDue;
             resumeDue = false;
             blocked = false;
-            repay();
+            budget.repay();
             return resume;
         }
     }
@@ -458,8 +419,8 @@ final class Backlog {
     void block() {
         synchronized (lock) {
             blocked = true;
-            report();
-            repay();
+            budget.report();
+            budget.repay();
         }
     }
 
@@ -528,7 +489,7 @@ final class Backlog {
      */
     void unpark(List<Watcher> into) {
         synchronized (lock) {
-            if (parked.isEmpty() || chargedBytes > budgetBytes() / 2) {
+            if (parked.isEmpty() || !budget.isHalfFree()) {
                 return;
             }
             int left = Math.max(1, resumeCredit);
@@ -647,7 +608,7 @@ final class Backlog {
     void close() {
         synchronized (lock) {
             closed = true;
-            repay();
+            budget.repay();
             queue.clear();
             parked.clear();
             fresh.clear();
@@ -658,7 +619,7 @@ final class Backlog {
     /** Bytes charged to this stream. */
     long chargedBytes() {
         synchronized (lock) {
-            return chargedBytes;
+            return budget.chargedBytes();
         }
     }
 
@@ -711,11 +672,11 @@ final class Backlog {
         boolean isLong = isAlone
                 && watcher.state == State.LAGGING
                 && watcher.tailEvents > 0
-                && chargedBytes > Math.max(options.limits().revisionBytesMax(), options.streamBudgetBytes());
+                && budget.chargedBytes() > Math.max(options.limits().revisionBytesMax(), options.streamBudgetBytes());
         if (isLong) {
             watcher.longRevision = revision;
         }
-        if (isLong || (isFullFor(watcher) && !isAlone) || (blocked && isHubFull())) {
+        if (isLong || (budget.isFullFor(watcher.pendingBytes) && !isAlone) || (blocked && budget.isAccountFull())) {
             releaseTail(watcher);
             watcher.next = revision;
             return false;
@@ -758,21 +719,6 @@ final class Backlog {
     }
 
     @GuardedBy("lock")
-    private boolean isFullFor(Watcher watcher) {
-        long budget = budgetBytes();
-        long reserve = budget / RESERVED_FRACTION;
-        return chargedBytes > (watcher.pendingBytes < reserve ? budget : budget - reserve);
-    }
-
-    @GuardedBy("lock")
-    private void repay() {
-        if (overdrawnBytes > 0) {
-            overdraft.accept(-overdrawnBytes);
-            overdrawnBytes = 0;
-        }
-    }
-
-    @GuardedBy("lock")
     private void release(Watcher watcher, Slot slot) {
         watcher.pendingBytes -= slot.event.cost();
         slot.references--;
@@ -786,33 +732,11 @@ final class Backlog {
 
     @GuardedBy("lock")
     private void charge(long bytes) {
-        chargedBytes += bytes;
-        long change = Math.abs(chargedBytes - reportedBytes);
-        if (blocked || chargedBytes == 0 || change > options.streamBudgetBytes() / REPORTED_FRACTION) {
-            report();
+        budget.charge(bytes);
+        if (blocked) {
+            // Any number of streams may stay blocked, so their unreported bytes would add up.
+            budget.report();
         }
-    }
-
-    @GuardedBy("lock")
-    private void report() {
-        if (chargedBytes > reportedBytes) {
-            memory.take(chargedBytes - reportedBytes);
-        } else if (chargedBytes < reportedBytes) {
-            memory.release(reportedBytes - chargedBytes);
-        }
-        reportedBytes = chargedBytes;
-    }
-
-    @GuardedBy("lock")
-    private long budgetBytes() {
-        long budget = options.streamBudgetBytes();
-        return isHubFull() ? budget / REDUCED_FRACTION : budget;
-    }
-
-    @GuardedBy("lock")
-    private boolean isHubFull() {
-        long used = memory.used();
-        return used > options.hubBudgetBytes() || (used > memory.reserve() && memory.isOverdrawn());
     }
 
     @GuardedBy("lock")
@@ -870,7 +794,7 @@ final class Backlog {
 
     @GuardedBy("lock")
     private boolean schedule() {
-        boolean isDue = !queue.isEmpty() || awaitsProgress || resumeDue || overdrawnBytes > 0;
+        boolean isDue = !queue.isEmpty() || awaitsProgress || resumeDue || budget.isOverdrawn();
         if (scheduled || blocked || closed || !isDue) {
             return false;
         }

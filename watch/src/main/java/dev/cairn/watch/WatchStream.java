@@ -102,8 +102,7 @@ public final class WatchStream {
                 this::drainAsScheduled,
                 hub.options(),
                 hub.counters(),
-                hub.eventMemory(),
-                hub.catchUp()::overdraw);
+                new StreamBudget(hub.options(), hub.eventMemory(), hub.catchUp()::overdraw));
     }
 
     /**
