@@ -1,5 +1,6 @@
 package dev.cairn.http2;
 
+import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -85,8 +86,7 @@ final class Admission {
             // A granted ticket may not be counted in the account yet.
             long uncounted = Math.max(0, grantedBytes - account.used());
             room = Math.max(
-                    FairShares.Level.BULK.of(account.reserve()) - grantedBytes,
-                    FairShares.Level.BULK.room(account) - uncounted);
+                    FillLevel.BULK.of(account.reserve()) - grantedBytes, FillLevel.BULK.room(account) - uncounted);
             lane = nextLane(room);
         }
         starved = lane != null && grantedBytes > 0 && lane.first().bytes > room;

@@ -1,5 +1,6 @@
 package dev.cairn.http2;
 
+import dev.cairn.memory.FillLevel;
 import io.grpc.Attributes;
 import java.net.SocketAddress;
 import java.util.HashSet;
@@ -172,12 +173,12 @@ public final class ConnectionMemory {
     // Requests
 
     boolean isCrowdedWithRequests() {
-        return requests.isCrowded(FairShares.Level.ORDINARY, 0);
+        return requests.isCrowded(FillLevel.ORDINARY, 0);
     }
 
     /** Requests that last may fill half of the account of connections. */
     boolean hasStandingRoom(long bytes) {
-        return bytes <= FairShares.Level.BULK.room(port.connections.account);
+        return bytes <= FillLevel.BULK.room(port.connections.account);
     }
 
     /** Returns false if the connection has ended, so that nobody would release a ticket. */
@@ -279,12 +280,12 @@ public final class ConnectionMemory {
 
     /** Whether the connection should send what it holds before its streams add more. Thread-safe. */
     boolean holdsBackStreams() {
-        return responses.isCrowded(FairShares.Level.ORDINARY, singleResponseBytes);
+        return responses.isCrowded(FillLevel.ORDINARY, singleResponseBytes);
     }
 
     /** Whether it should do so before it starts a call. Responses with a permit have waited for their room already. */
     boolean holdsBackCalls() {
-        return responses.isCrowded(FairShares.Level.ALL, responding.grantedBytes());
+        return responses.isCrowded(FillLevel.ALL, responding.grantedBytes());
     }
 
     /** Counts a response that begins to wait. Returns false if it must be dropped instead. */

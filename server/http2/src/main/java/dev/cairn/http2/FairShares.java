@@ -1,5 +1,6 @@
 package dev.cairn.http2;
 
+import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,7 +12,7 @@ import java.util.function.LongSupplier;
  *
  * <p>The rule of fairness is that <b>a connection may add to what it holds while it holds less than the room that is
  * left</b>. So one connection gets at most half of the room, and those that hold the most are stopped first. Each kind
- * of work measures the room up to its own {@link Level}, so that bulk waits long before small calls do. What cannot
+ * of work measures the room up to its own {@link FillLevel}, so that bulk waits long before small calls do. What cannot
  * wait is refused at {@link #REFUSAL_FACTOR} times the room.
  *
  * <p>A connection that holds at most {@link #LIGHT_BYTES} is exempt. If such connections push the account far beyond
@@ -22,31 +23,6 @@ final class FairShares {
 
     private static final int REFUSAL_FACTOR = 4;
     private static final long CLOSED = -1;
-
-    /** The part of an account that a kind of work may fill. */
-    enum Level {
-        /** Long requests and responses, which wait in an {@link Admission}. */
-        BULK(2),
-        /** Short requests, the messages of response streams, and idle connections. */
-        ORDINARY(3),
-        /** The start of any call. */
-        ALL(4);
-
-        private final int quarters;
-
-        Level(int quarters) {
-            this.quarters = quarters;
-        }
-
-        long of(long bytes) {
-            return bytes / 4 * quarters;
-        }
-
-        /** The bytes that fit below this level now. The value is negative above it. */
-        long room(MemoryAccount account) {
-            return of(account.capacity()) - account.used();
-        }
-    }
 
     final MemoryAccount account;
     private final LongSupplier admittedBytes;
@@ -113,7 +89,7 @@ final class FairShares {
          *
          * @param exemptBytes the part of this share that does not count against it
          */
-        boolean isCrowded(Level level, long exemptBytes) {
+        boolean isCrowded(FillLevel level, long exemptBytes) {
             long own = bytes() - exemptBytes;
             // The reserve is checked first, because the room depends on the counters of all accounts.
             return own > LIGHT_BYTES

@@ -1,5 +1,6 @@
 package dev.cairn.http2;
 
+import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import io.grpc.Status;
@@ -92,8 +93,7 @@ public final class PortMemory {
     public ConnectionMemory open(
             @Nullable SocketAddress client, Executor eventLoop, Executor timer, Runnable disconnect) {
         ConnectionMemory memory = new ConnectionMemory(this, client, eventLoop, timer, disconnect);
-        if ((long) connections.size() * CONNECTION_BYTES
-                > FairShares.Level.ORDINARY.of(connections.account.capacity())) {
+        if ((long) connections.size() * CONNECTION_BYTES > FillLevel.ORDINARY.of(connections.account.capacity())) {
             memory.evict();
         } else {
             memory.standing().resize(CONNECTION_BYTES);
@@ -103,12 +103,12 @@ public final class PortMemory {
 
     /** Whether stalled senders are in the way of others. */
     boolean lacksRoomForRequests() {
-        return receiving.recheck() || decoding.recheck() || FairShares.Level.BULK.room(requests.account) < 0;
+        return receiving.recheck() || decoding.recheck() || FillLevel.BULK.room(requests.account) < 0;
     }
 
     /** Whether unread responses, with these further bytes, are in the way of others. */
     boolean lacksRoomForResponses(long moreBytes) {
-        return responding.recheck() || FairShares.Level.BULK.room(responses.account) < moreBytes;
+        return responding.recheck() || FillLevel.BULK.room(responses.account) < moreBytes;
     }
 
     /**
@@ -116,8 +116,7 @@ public final class PortMemory {
      * have bounds of their own, and must not displace one that cannot be built again, such as that of a write.
      */
     boolean hasSpareRoomForResponse() {
-        return responses.heldBytes() - responding.grantedBytes()
-                < FairShares.Level.BULK.of(responses.account.reserve());
+        return responses.heldBytes() - responding.grantedBytes() < FillLevel.BULK.of(responses.account.reserve());
     }
 
     void report(OverloadListener.Loss loss, @Nullable SocketAddress client, long connectionBytes) {

@@ -1,6 +1,7 @@
 package dev.cairn.member.meter;
 
 import dev.cairn.member.thread.QueueView;
+import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
@@ -57,16 +58,15 @@ public final class QueueMetrics {
             MemoryAccount account = plan.account(use);
             registerBytes(use.label(), account::used, account::capacityAtRest);
         }
-        // The ports let long messages wait when half of their account is used.
         for (MemoryUse use : List.of(MemoryUse.REQUESTS, MemoryUse.RESPONSES)) {
             MemoryAccount account = plan.account(use);
-            registerBytes(use.label(), account::used, () -> account.capacity() / 2);
+            registerBytes(use.label(), account::used, () -> FillLevel.BULK.of(account.capacity()));
         }
         registerConnections(plan.account(MemoryUse.CONNECTIONS), plan.account(MemoryUse.WATCHERS));
     }
 
     /**
-     * The queue is full when new connections or new watchers are refused. The ports keep a quarter of their account for
+     * The queue is full when new connections or new watchers are refused. The ports keep the rest of their account for
      * streams. Bursts of other work do not change the limit.
      */
     private void registerConnections(MemoryAccount connections, MemoryAccount watchers) {
@@ -74,7 +74,7 @@ public final class QueueMetrics {
                 "connections",
                 () -> connections.used() + watchers.used(),
                 () -> Math.min(
-                        connections.capacityAtRest() / 4 * 3 + watchers.used(),
+                        FillLevel.ORDINARY.of(connections.capacityAtRest()) + watchers.used(),
                         watchers.capacityAtRest() + connections.used()));
     }
 
