@@ -18,6 +18,7 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.v3electionpb.ElectionGrpc;
 import dev.cairn.proto.v3lockpb.LockGrpc;
+import dev.cairn.proxy.rpc.MemberChannels.Traffic;
 import dev.cairn.telemetry.metrics.GrpcMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.Router;
@@ -49,14 +50,7 @@ public final class GrpcProxy implements AutoCloseable {
 
     private final Settings settings;
     private final EventLoop loop;
-    private final Upstream members;
-
-    /** Renewals have their own connections, on which they never queue behind large requests and responses. */
-    private final Upstream renewing;
-
-    /** So have watches, whose streams can take all that a member allows one connection. */
-    private final Upstream watching;
-
+    private final MemberChannels members;
     private final ResponseMeter meter;
     private final @Nullable Upstream self;
     private final LeaderMonitor leader;
@@ -96,11 +90,9 @@ public final class GrpcProxy implements AutoCloseable {
         this.meter = new ResponseMeter(new ResponseTurns(
                 memory.account(MemoryUse.RESPONSES),
                 check -> loop.schedule(check, ResponseTurns.CHECK_MILLIS, TimeUnit.MILLISECONDS)));
-        this.renewing = new Upstream(settings.members(), loops, meter);
-        this.watching = new Upstream(settings.members(), loops, meter);
-        this.members = new Upstream(settings.members(), loops, meter);
+        this.members = new MemberChannels(settings.members(), loops, meter);
         this.self = settings.self() == null ? null : new Upstream(settings.self(), loops, meter);
-        Channel channel = members.channel();
+        Channel channel = members.of(Traffic.CALLS);
         this.leader = new LeaderMonitor(channel, loop);
         Namespace namespace =
                 settings.namespace().isEmpty() ? null : new Namespace(ByteString.copyFromUtf8(settings.namespace()));
@@ -112,7 +104,7 @@ public final class GrpcProxy implements AutoCloseable {
         if (namespace != null) {
             kv = new NamespacedKv(kv, namespace);
         }
-        Renewals renewals = new Renewals(renewing.channel());
+        Renewals renewals = new Renewals(members.of(Traffic.RENEWALS));
         RegisteredProxies proxies = null;
         if (!settings.prefix().isEmpty()) {
             ProxyNames.ProxyAddress place = new ProxyNames.ProxyAddress(settings.advertised(), ProxyNames.host());
@@ -123,7 +115,7 @@ public final class GrpcProxy implements AutoCloseable {
         MemberList list = new MemberList(channel, settings.advertised(), proxies);
         services = new ArrayList<>();
         services.add(new KvProxy(kv, metrics.proxy, memory.account(MemoryUse.CACHE)).bindService());
-        WatchHub watches = new WatchHub(watching.channel(), loop, namespace, metrics.proxy, memory);
+        WatchHub watches = new WatchHub(members.of(Traffic.WATCHES), loop, namespace, metrics.proxy, memory);
         services.add(new WatchProxy(watches, kv, leader).bindService());
         services.add(new LeaseProxy(channel, renewals, leader, namespace).bindService());
         services.add(PassThroughService.of(
@@ -212,7 +204,7 @@ public final class GrpcProxy implements AutoCloseable {
     }
 
     private void syncEndpoints() {
-        Caller.NOBODY.runApart(() -> ClusterGrpc.newStub(members.channel())
+        Caller.NOBODY.runApart(() -> ClusterGrpc.newStub(members.of(Traffic.CALLS))
                 .withDeadlineAfter(READ_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .memberList(MemberListRequest.getDefaultInstance(), new StreamObserver<>() {
                     @Override
@@ -220,9 +212,8 @@ public final class GrpcProxy implements AutoCloseable {
                         members.update(response.getMembersList().stream()
                                 .filter(member -> !member.getName().isEmpty() && !member.getIsLearner())
                                 .map(Member::getClientURLsList)
-                                .flatMap(List::stream));
-                        renewing.update(members.endpoints().stream());
-                        watching.update(members.endpoints().stream());
+                                .flatMap(List::stream)
+                                .toList());
                     }
 
                     @Override
@@ -264,8 +255,6 @@ public final class GrpcProxy implements AutoCloseable {
     public void close() {
         leader.close();
         members.close();
-        renewing.close();
-        watching.close();
         if (self != null) {
             self.close();
         }

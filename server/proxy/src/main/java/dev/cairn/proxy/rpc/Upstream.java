@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,8 +162,8 @@ public final class Upstream implements AutoCloseable {
     }
 
     /** Replaces the endpoints; those that cannot be dialled are skipped. */
-    void update(Stream<String> endpoints) {
-        resolver.update(endpoints.toList());
+    void update(List<String> endpoints) {
+        resolver.update(endpoints);
     }
 
     @Override
