@@ -111,26 +111,30 @@ public final class WaitingReads {
             share.take(bytes);
             reserved.complete(share);
         };
-        try {
-            attempt.run();
-        } catch (KvException e) {
-            enqueue(new Read(reserved, Runnable::run, connection, attempt), e);
-        }
+        runOrEnqueue(new Read(reserved, Runnable::run, connection, attempt));
     }
 
     /** Runs the attempt now, and again later if other responses hold the memory that it needs. */
     void run(StreamObserver<?> call, @Nullable Object connection, Attempt attempt) {
-        try {
-            attempt.run();
-        } catch (KvException e) {
-            retryOrRefuse(call, connection, e, attempt);
-        }
+        runOrEnqueue(readOf(call, connection, attempt));
     }
 
     /** Repeats a failed read if waiting for memory can help. Otherwise ends its call with the error. */
     void retryOrRefuse(StreamObserver<?> call, @Nullable Object connection, KvException failure, Attempt attempt) {
+        enqueue(readOf(call, connection, attempt), failure);
+    }
+
+    private static Read readOf(StreamObserver<?> call, @Nullable Object connection, Attempt attempt) {
         Completion<?> refusals = Calls.continuing(call, answered -> {});
-        enqueue(new Read(refusals, work -> Calls.run(call, work), connection, attempt), failure);
+        return new Read(refusals, work -> Calls.run(call, work), connection, attempt);
+    }
+
+    private void runOrEnqueue(Read read) {
+        try {
+            read.attempt.run();
+        } catch (KvException e) {
+            enqueue(read, e);
+        }
     }
 
     private void enqueue(Read read, KvException failure) {
