@@ -35,15 +35,19 @@ public final class ResponsePermits {
         return Context.ROOT.withValue(CURRENT, new ResponsePermits(connection, sending));
     }
 
+    /** Whether a response that holds this much memory needs no permit. Its sender can then spare the retry task. */
+    public static boolean isExempt(long heldBytes) {
+        return heldBytes <= Admission.SHORT_BYTES;
+    }
+
     /**
-     * Returns whether a call may send a response that holds this much memory. It asks at most once, and a
-     * short response needs no permit.
+     * Returns whether a call may send a response that holds this much memory. A call asks at most once.
      *
      * @param retry runs after a result of false, on the event loop and in the call's context, unless the call has
      *     ended. The response that it builds is permitted.
      */
     public static boolean tryAcquire(Context call, long heldBytes, Runnable retry) {
-        ResponsePermits permits = heldBytes <= Admission.SHORT_BYTES ? null : CURRENT.get(call);
+        ResponsePermits permits = isExempt(heldBytes) ? null : CURRENT.get(call);
         return permits == null || permits.request(heldBytes, call, retry);
     }
 

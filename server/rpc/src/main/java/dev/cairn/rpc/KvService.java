@@ -139,7 +139,7 @@ public final class KvService {
             if (!answer.fits()) {
                 Calls.discard(answer);
                 Calls.refuse(call, answer.tooLong());
-            } else if (isPermitted(answer, call, context, () -> range(request, call))) {
+            } else if (needsNoPermit(answer) || isPermitted(answer, call, context, () -> range(request, call))) {
                 answer(call, who, answer);
             }
         };
@@ -189,6 +189,11 @@ public final class KvService {
         return response instanceof EncodedKvResponse stored
                 ? stored.rest().heldBytes()
                 : ((MessageLite) response).getSerializedSize();
+    }
+
+    /** This is asked before {@link #isPermitted}, so that an ordinary get allocates no task for a retry. */
+    private static boolean needsNoPermit(Object response) {
+        return ResponsePermits.isExempt(heldBytes(response));
     }
 
     /** Whether the response has room. If not, it is discarded, and the read is repeated when there is room. */
@@ -276,7 +281,8 @@ public final class KvService {
             Read read = (who, endSlice) -> {
                 try {
                     Object answer = withHeader(store.readTxn(request, KEPT_BYTES_MAX, endSlice, DeferredResponse::of));
-                    if (isPermitted(answer, call, context, () -> checkedTxn(request, null, call))) {
+                    if (needsNoPermit(answer)
+                            || isPermitted(answer, call, context, () -> checkedTxn(request, null, call))) {
                         answer(call, who, answer);
                     }
                 } catch (StatusRuntimeException e) {
