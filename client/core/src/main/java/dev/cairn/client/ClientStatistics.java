@@ -6,9 +6,9 @@ public interface ClientStatistics {
     enum RequestType {
         /** Reads of keys. Each page counts. */
         GET,
-        /** Single writes. */
+        /** Writes of single keys, outside a transaction. */
         PUT,
-        /** Single deletions. */
+        /** Deletions outside a transaction. */
         DELETE,
         /** Transactions. */
         TXN,
@@ -18,21 +18,24 @@ public interface ClientStatistics {
         OTHER
     }
 
-    /** The requests that have ended in any way, including those that the client makes for locks and caches. */
+    /**
+     * Returns the number of requests that have ended in any way, including those that the client makes for locks and
+     * caches.
+     */
     long requests(RequestType type);
 
-    /** The sum of the times of those requests, with their retries. */
+    /** Returns the total time of the {@linkplain #requests ended requests}, including their retries. */
     double requestSeconds(RequestType type);
 
-    /** How often a request or a watch had to be sent again. */
+    /** Returns how often a request or a watch had to be sent again. */
     long retries();
 
-    /** The calls of the application that have failed for this reason. */
+    /** Returns the number of the application's calls that have failed for this reason. */
     long failures(EtcdException.Reason reason);
 
-    /** The open watches and caches of the application. */
+    /** Returns the number of open watches and caches of the application. */
     int watches();
 
-    /** The leases that the client renews, including those of locks and kept keys. */
+    /** Returns the number of leases that the client renews, including those of locks and kept keys. */
     int leases();
 }

@@ -47,7 +47,7 @@ public sealed interface Compare {
         LEASE
     }
 
-    /** How what is stored, on the left, relates to what is given. */
+    /** The relation of the stored operand, on the left, to the given operand. */
     enum Relation {
         /** {@code ==} */
         EQUAL,
@@ -63,7 +63,7 @@ public sealed interface Compare {
     record OfField(String key, Field field, Relation relation, long number) implements Compare {}
 
     /**
-     * Compares the value in the order of bytes. False if the key does not exist.
+     * Compares the value in the order of bytes. The condition is false if the key does not exist.
      *
      * @param value text, or other bytes in the notation of {@link Keys}
      */

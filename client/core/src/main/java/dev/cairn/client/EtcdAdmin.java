@@ -68,11 +68,11 @@ public interface EtcdAdmin {
 
     /** What a role may do with keys. */
     enum Access {
-        /** Read and watch. */
+        /** The role may read and watch. */
         READ,
-        /** Write and delete. */
+        /** The role may write and delete. */
         WRITE,
-        /** Both. */
+        /** The role may read, watch, write and delete. */
         READ_WRITE
     }
 
@@ -91,13 +91,13 @@ public interface EtcdAdmin {
      */
     long addVoter(List<String> peerUrls);
 
-    /** Lets a learner vote. Waits within the timeout until it has caught up. */
+    /** Lets a learner vote. The call waits within the timeout until the learner has caught up. */
     void promote(long memberId);
 
-    /** Changes the URLs at which the other members reach this one. */
+    /** Changes the URLs at which the other members reach the given member. */
     void updateMember(long memberId, List<String> peerUrls);
 
-    /** Removes a member for good. If it runs, it stops. */
+    /** Removes a member for good. If that member is running, it stops. */
     void removeMember(long memberId);
 
     /** Makes this member the leader. The call is {@code REFUSED} unless the member in use leads. */
@@ -112,10 +112,10 @@ public interface EtcdAdmin {
     /** Lists the active alarms of all members. */
     List<Alarm> alarms();
 
-    /** Clears an alarm. It returns if its cause remains. */
+    /** Clears an alarm. The alarm is raised again if its cause remains. */
     void disarm(Alarm alarm);
 
-    /** Whether the cluster demands a login. */
+    /** Returns whether the cluster demands a login. */
     boolean isAuthEnabled();
 
     /** Makes the cluster demand a login. The user {@code root} must exist, and have the role {@code root}. */
@@ -160,7 +160,10 @@ public interface EtcdAdmin {
     /** Lists the permissions of a role. A client with a key prefix sees only their parts below that prefix. */
     List<Permission> permissionsOf(String role);
 
-    /** Gives a role access to keys, in place of what it had for exactly this range. The client's key prefix applies. */
+    /**
+     * Gives a role access to keys, in place of the access that it had for exactly this range. The client's key prefix
+     * applies.
+     */
     void grantPermission(String role, KeyRange keys, Access access);
 
     /** Takes from a role the permission that was granted for exactly this range. */

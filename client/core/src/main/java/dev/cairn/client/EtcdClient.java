@@ -31,7 +31,7 @@ public interface EtcdClient extends AutoCloseable {
         return builder().endpoints(endpoints).connect();
     }
 
-    /** Begins a client of a remote cluster with TLS, a user or other settings. */
+    /** Returns a builder for a client of a remote cluster with TLS, a user or other settings. */
     static EtcdClientBuilder builder() {
         return new EtcdClientBuilder();
     }
@@ -69,12 +69,12 @@ public interface EtcdClient extends AutoCloseable {
      */
     Stream<KeyValue> scan(Query query);
 
-    /** Returns the revision of the write. */
+    /** Writes a key with a text value, and returns the revision of the write. */
     default long put(String key, String value) {
         return put(Op.put(key, value));
     }
 
-    /** Returns the revision of the write. */
+    /** Writes a key with a binary value, and returns the revision of the write. */
     default long put(String key, byte[] value) {
         return put(Op.put(key, value));
     }
@@ -89,21 +89,21 @@ public interface EtcdClient extends AutoCloseable {
         return put(Op.put(key, value).expireAfter(ttl));
     }
 
-    /** Returns the revision of the write. */
+    /** Runs the put, and returns the revision of the write. */
     long put(Op.Put put);
 
-    /** Returns whether the key existed. */
+    /** Deletes a key, and returns whether it existed. */
     default boolean delete(String key) {
         return delete(KeyRange.key(key)) > 0;
     }
 
-    /** Returns the number of deleted keys. */
+    /** Deletes the keys of a range, and returns their number. */
     long delete(KeyRange keys);
 
     /** Runs a transaction. */
     TxnResult commit(Txn txn);
 
-    /** Runs a transaction that contains others. */
+    /** Runs a transaction that contains other transactions. */
     default NestedTxn.Result commitNested(NestedTxn txn) {
         throw new UnsupportedOperationException("commitNested");
     }
@@ -121,8 +121,8 @@ public interface EtcdClient extends AutoCloseable {
     Watch<List<Event>> watch(KeyRange keys, long afterRevision, WatchOption... options);
 
     /**
-     * Like {@link #watch}, with a filter or reports of progress. Waits for the cluster only if the query has no
-     * revision.
+     * Reports changes like {@link #watch}, with a filter or reports of progress. The call waits for the cluster only if
+     * the query has no revision.
      */
     default Watch<Changes> changes(WatchQuery query) {
         throw new UnsupportedOperationException("changes");
@@ -147,7 +147,7 @@ public interface EtcdClient extends AutoCloseable {
     /** Grants a lease with the {@linkplain #withSessionTtl session's TTL}, and renews it until it is closed. */
     Lease lease();
 
-    /** The calls for leases that are known by their IDs. */
+    /** Returns the calls for leases that are known by their IDs. */
     default Leases leases() {
         throw new UnsupportedOperationException("leases");
     }
@@ -170,9 +170,10 @@ public interface EtcdClient extends AutoCloseable {
     Lock lock(String name) throws InterruptedException;
 
     /**
-     * Like {@link #lock}, but gives up after this time: with an empty result behind another caller, and as
-     * {@code UNAVAILABLE} if the cluster has not answered. Even a free lock takes three requests, so a very short wait
-     * is extended to 100 ms for each that is sent. Zero tries once, within the client's timeout.
+     * Waits for the lock like {@link #lock}, but gives up after this time. The result is then empty if another caller
+     * is ahead, and the call fails as {@code UNAVAILABLE} if the cluster has not answered. Even a free lock takes three
+     * requests, and each gets 100 ms, so a shorter wait can still take 300 ms. A wait of zero tries once, within the
+     * client's timeout.
      */
     Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
 
@@ -189,7 +190,7 @@ public interface EtcdClient extends AutoCloseable {
         throw new UnsupportedOperationException("withLock");
     }
 
-    /** Like {@link #withLock}, for work without a result. */
+    /** Runs work without a result under the lock, as {@link #withLock} does. */
     default <E extends Exception> void runWithLock(String name, Duration wait, LockedAction<E> action)
             throws E, InterruptedException, TimeoutException {
         Objects.requireNonNull(action, "action");
@@ -199,7 +200,9 @@ public interface EtcdClient extends AutoCloseable {
         });
     }
 
-    /** Waits like {@link #lock} until this candidate leads. Others see the value, as with {@code etcdctl elect}. */
+    /**
+     * Waits like {@link #lock} until this candidate leads. Other clients see the value, as with {@code etcdctl elect}.
+     */
     Leadership campaign(String election, String value) throws InterruptedException;
 
     /**
@@ -214,7 +217,7 @@ public interface EtcdClient extends AutoCloseable {
         throw new UnsupportedOperationException("elect");
     }
 
-    /** The value of the election's leader. */
+    /** Returns the value of the election's leader. */
     Optional<String> leader(String election);
 
     /** Reports the value of the election's leader now, and whenever it differs. Does not block. */
@@ -223,7 +226,7 @@ public interface EtcdClient extends AutoCloseable {
     /**
      * Tells the listener whether the member is in contact with a quorum: as soon as that is known, and at each change.
      * Contact is lost after two election timeouts without a confirmation (three seconds for a remote client), and when
-     * the member ends. Without it, watches are silent, and what they and serializable reads have reported may be
+     * the member ends. Without contact, watches are silent, and the results of watches and serializable reads may be
      * outdated. A slow listener skips to the latest state, but misses no loss. Does not block.
      */
     default void addQuorumListener(Consumer<Boolean> listener) {
@@ -235,17 +238,17 @@ public interface EtcdClient extends AutoCloseable {
         throw new UnsupportedOperationException("removeQuorumListener");
     }
 
-    /** The calls for members, alarms, snapshots, users and roles. */
+    /** Returns the calls for members, alarms, snapshots, users and roles. */
     default EtcdAdmin admin() {
         throw new UnsupportedOperationException("admin");
     }
 
-    /** The figures of this client's connection, for a library of metrics. */
+    /** Returns the figures of this client's connection, for a library of metrics. */
     default ClientStatistics statistics() {
         throw new UnsupportedOperationException("statistics");
     }
 
-    /** The same client with methods that do not block. */
+    /** Returns the same client with methods that do not block. */
     AsyncEtcdClient async();
 
     /** Returns a client that logs in as this user whenever that is needed. Keep it: each login checks the password. */
@@ -272,8 +275,8 @@ public interface EtcdClient extends AutoCloseable {
 
     /**
      * Closes this client of a remote cluster, and those that were derived from it by {@link #as} and the {@code with}
-     * methods. Their watches end, and their locks and leases are given up; this waits for that for at most three
-     * seconds. Idempotent.
+     * methods. Their watches end, and their locks and leases are given up; this method waits at most three seconds for
+     * their release. Idempotent.
      *
      * <p>A derived client need not be closed, and closing it leaves its parent open. The connection ends with the
      * client that {@link #connect} has returned. If the program has dropped that one and closed the derived one, the

@@ -70,8 +70,8 @@ public final class EtcdClientBuilder {
     }
 
     /**
-     * Sets the PEM file with the authorities of the members' certificates. The default is those that the JVM trusts.
-     * The file is read again for each new connection.
+     * Sets the PEM file with the authorities of the members' certificates. By default, the client trusts the same
+     * authorities as the JVM. The file is read again for each new connection.
      */
     public EtcdClientBuilder trustedCertificates(Path file) {
         authorities = Objects.requireNonNull(file, "file");
@@ -94,7 +94,10 @@ public final class EtcdClientBuilder {
         return sslContext(() -> fixed);
     }
 
-    /** Like {@link #sslContext(SSLContext)}, but asks for the context before each new connection. That may block. */
+    /**
+     * Sets a supplier of the TLS context, which the client asks before each new connection. The supplier may block. See
+     * also {@link #sslContext(SSLContext)}.
+     */
     public EtcdClientBuilder sslContext(Supplier<SSLContext> current) {
         context = Objects.requireNonNull(current, "current");
         return this;
@@ -102,7 +105,7 @@ public final class EtcdClientBuilder {
 
     /**
      * Expects this name in the certificates of all members, in place of the hosts of their endpoints, as behind a
-     * tunnel. It is also sent to them, in the handshake and as the authority of each call.
+     * tunnel. The name is also sent to the members, in the handshake and as the authority of each call.
      *
      * @throws IllegalArgumentException if it is neither a host name nor an IPv4 address
      */
@@ -124,9 +127,9 @@ public final class EtcdClientBuilder {
     }
 
     /**
-     * Like {@link #user}, but asks for the name and the password before each login, so that they can change while the
-     * client runs. The supplier may block, but must not use this client. If it throws, that login fails as {@code
-     * DENIED}.
+     * Logs in like {@link #user}, but asks for the name and the password before each login, so that they can change
+     * while the client runs. The supplier may block, but must not use this client. If it throws, that login fails as
+     * {@code DENIED}.
      */
     public EtcdClientBuilder credentials(Supplier<Credentials> current) {
         Objects.requireNonNull(current, "current");

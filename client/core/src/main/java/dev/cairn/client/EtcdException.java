@@ -4,7 +4,7 @@ package dev.cairn.client;
 public final class EtcdException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** A write that has failed has had no effect, unless its reason says otherwise. */
+    /** The kinds of failure. A write that has failed has had no effect, unless its reason says otherwise. */
     public enum Reason {
         /** There was no quorum, or the member was not ready or overloaded. Try again later. */
         UNAVAILABLE,
@@ -37,7 +37,7 @@ public final class EtcdException extends RuntimeException {
         this.reason = reason;
     }
 
-    /** What has happened. */
+    /** Returns the kind of the failure. */
     public Reason reason() {
         return reason;
     }

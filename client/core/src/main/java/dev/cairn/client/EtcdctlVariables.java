@@ -47,7 +47,7 @@ final class EtcdctlVariables {
         });
     }
 
-    /** Whether endpoints without a scheme use TLS, even if no file is given. */
+    /** Returns whether endpoints without a scheme use TLS, even if no file is given. */
     boolean demandsTls() {
         return !flag("INSECURE_TRANSPORT", true);
     }

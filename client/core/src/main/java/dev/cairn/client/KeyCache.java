@@ -14,11 +14,12 @@ public interface KeyCache extends AutoCloseable {
     /**
      * The keys as they were at one revision. A transaction shows in a view either whole or not at all. Immutable.
      *
-     * @param revision a watch after it misses no change. It may be older than a write that has just returned
-     * @param keyValues by their keys, in {@linkplain Keys#compare etcd's order}
+     * @param revision the revision of the view. A watch after it misses no change. It may be older than a write that
+     *     has just returned
+     * @param keyValues the entries by their keys, in {@linkplain Keys#compare etcd's order}
      */
     record View(long revision, NavigableMap<String, KeyValue> keyValues) {
-        /** The version of this key at the view's revision. */
+        /** Returns the version of this key at the view's revision. */
         public Optional<KeyValue> get(String key) {
             return Optional.ofNullable(keyValues.get(key));
         }
@@ -34,8 +35,8 @@ public interface KeyCache extends AutoCloseable {
     /**
      * A view, and how it differs from that of the previous update.
      *
-     * @param events one for each key that differs, in the order of the keys. {@link Event#previous} is the version in
-     *     the previous view. A deletion has the revision of the new view
+     * @param events one event for each key that differs, in the order of the keys. {@link Event#previous} is the
+     *     version in the previous view. A deletion has the revision of the new view
      */
     record Update(View view, List<Event> events) {
         /** Copies the list. */
@@ -54,8 +55,8 @@ public interface KeyCache extends AutoCloseable {
     }
 
     /**
-     * Completes when the cache is closed. Fails if the keys have grown too large, or a member in this JVM fails or
-     * demands a user that is not set.
+     * Returns a future that completes when the cache is closed. It fails if the keys have grown too large, or a member
+     * in this JVM fails or demands a user that is not set.
      */
     CompletableFuture<Void> ended();
 

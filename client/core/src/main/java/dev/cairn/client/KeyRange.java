@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One key, or the keys of an interval in the order of their bytes. Immutable. */
 public final class KeyRange {
-    /** As a start, the first key. As an end, no limit. */
+    /** This key means the first key as the start of a range, and no limit as its end. */
     private static final byte[] ZERO = {0};
 
     private final byte[] start;
@@ -18,12 +18,12 @@ public final class KeyRange {
         this.end = end;
     }
 
-    /** Only this key. */
+    /** Returns the range that contains only this key. */
     public static KeyRange key(String key) {
         return new KeyRange(Keys.bytes(key), new byte[0]);
     }
 
-    /** The keys that begin with this text; all keys if it is empty. */
+    /** Returns the range of the keys that begin with this text, which is all keys if the text is empty. */
     public static KeyRange prefix(String prefix) {
         if (prefix.isEmpty()) {
             return new KeyRange(ZERO, ZERO);
@@ -39,7 +39,7 @@ public final class KeyRange {
         return new KeyRange(start, ZERO);
     }
 
-    /** The keys from the start up to the end, which is not included. */
+    /** Returns the range of the keys from the start up to the end, which is not included. */
     public static KeyRange between(String start, String end) {
         if (end.isEmpty()) {
             throw new IllegalArgumentException("the end of a range must not be empty");
@@ -47,17 +47,19 @@ public final class KeyRange {
         return new KeyRange(start.isEmpty() ? ZERO : Keys.bytes(start), Keys.bytes(end));
     }
 
-    /** A range as {@code key} and {@code range_end} of etcd's API give it. */
+    /** Returns the range that {@code key} and {@code range_end} describe in etcd's API. */
     public static KeyRange of(byte[] start, byte[] end) {
         return new KeyRange(start.clone(), end.clone());
     }
 
-    /** A copy of the first key. */
+    /** Returns a copy of the first key. */
     public byte[] start() {
         return start.clone();
     }
 
-    /** A copy of the first key after the range. It is empty for a single key, and one zero byte for no limit. */
+    /**
+     * Returns a copy of the first key after the range. It is empty for a single key, and one zero byte for no limit.
+     */
     public byte[] end() {
         return end.clone();
     }

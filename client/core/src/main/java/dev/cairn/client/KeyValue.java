@@ -27,42 +27,42 @@ public final class KeyValue {
         this.lease = lease;
     }
 
-    /** The key. {@link Keys} says how bytes appear that are not UTF-8. */
+    /** Returns the key. {@link Keys} says how bytes appear that are not UTF-8. */
     public String key() {
         return key;
     }
 
-    /** The value as text. */
+    /** Returns the value as text. */
     public String value() {
         return new String(value, UTF_8);
     }
 
-    /** A copy of the value. */
+    /** Returns a copy of the value. */
     public byte[] bytes() {
         return value.clone();
     }
 
-    /** The length of the value in bytes. */
+    /** Returns the length of the value in bytes. */
     public int valueSize() {
         return value.length;
     }
 
-    /** The revision at which the key was created. */
+    /** Returns the revision at which the key was created. */
     public long createRevision() {
         return createRevision;
     }
 
-    /** The revision of this version. */
+    /** Returns the revision of this version. */
     public long modRevision() {
         return modRevision;
     }
 
-    /** The number of writes since the key was created, from 1. */
+    /** Returns the number of writes since the key was created, from 1. */
     public long version() {
         return version;
     }
 
-    /** The ID of the key's lease; 0 for none. */
+    /** Returns the ID of the key's lease, or 0 if it has none. */
     public long lease() {
         return lease;
     }

@@ -17,7 +17,10 @@ public interface Leases {
 
     /** The renewals of one lease. Thread-safe. */
     interface KeepAlive extends AutoCloseable {
-        /** Completes when this or its client is closed. Fails as {@code LEASE_LOST} when a member reports the end. */
+        /**
+         * Returns a future that completes when these renewals or their client are closed. It fails as
+         * {@code LEASE_LOST} when a member reports the end of the lease.
+         */
         CompletableFuture<Void> ended();
 
         /** Stops the renewals, and leaves the lease to expire. Idempotent. */
@@ -31,7 +34,10 @@ public interface Leases {
      */
     long grant(Duration ttl);
 
-    /** Like {@link #grant}, with an ID other than 0 that the caller chooses. An ID in use is {@code REFUSED}. */
+    /**
+     * Grants a lease like {@link #grant}, with an ID other than 0 that the caller chooses. An ID in use is
+     * {@code REFUSED}.
+     */
     void grantWithId(long id, Duration ttl);
 
     /** Gives the lease its full TTL again, once. Returns false if it does not exist. */
@@ -40,13 +46,16 @@ public interface Leases {
     /** Ends the lease, and deletes its keys. Fails as {@code LEASE_LOST} if it does not exist. */
     void revoke(long id);
 
-    /** The times of the lease; empty if it does not exist. */
+    /** Returns the times of the lease. The result is empty if the lease does not exist. */
     Optional<TimeToLive> timeToLive(long id);
 
-    /** The keys of the lease below the client's key prefix, in their order; empty if it does not exist. */
+    /**
+     * Returns the keys of the lease below the client's key prefix, in their order. The list is empty if the lease does
+     * not exist.
+     */
     List<String> keys(long id);
 
-    /** The IDs of all leases that the member in use knows, whatever their keys. */
+    /** Returns the IDs of all leases that the member in use knows, whatever their keys. */
     List<Long> list();
 
     /** Renews the lease now and after each third of its TTL, and keeps trying through outages. Does not block. */

@@ -9,24 +9,33 @@ import java.util.concurrent.CompletableFuture;
  * soon as it returns. So guard writes to etcd with {@link #held}, and writes elsewhere with the {@link #fencingToken}.
  */
 public interface Lock extends AutoCloseable {
-    /** The key that stands for this holder. Do not write it: without its lease, it would outlive a crash. */
+    /** Returns the key that stands for this holder. Do not write it: without its lease, it would outlive a crash. */
     String key();
 
-    /** A number that is greater for each later holder of the lock. A resource refuses tokens below the highest seen. */
+    /**
+     * Returns a number that is greater for each later holder of the lock. A resource refuses tokens below the highest
+     * seen.
+     */
     long fencingToken();
 
-    /** A condition that holds exactly as long as this holder has the lock. */
+    /** Returns a condition that holds exactly as long as this holder has the lock. */
     default Compare held() {
         return new Compare.OfField(key(), Compare.Field.CREATE_REVISION, Compare.Relation.EQUAL, fencingToken());
     }
 
-    /** False once the lock's lease is {@linkplain Lease#isAlive not alive} or its key is seen to be deleted. */
+    /**
+     * Returns false once the lock's lease is {@linkplain Lease#isAlive not alive}, or the client has seen the deletion
+     * of the lock's key.
+     */
     boolean isHeld();
 
     /** Returns a new future that completes when the lock is lost. It is cancelled by {@link #close}. */
     CompletableFuture<Void> lost();
 
-    /** Releases the lock, and waits for that within the timeout. It goes on in the background. Idempotent. */
+    /**
+     * Releases the lock, and waits for the release within the timeout. After that, the release goes on in the
+     * background. Idempotent.
+     */
     @Override
     void close();
 }

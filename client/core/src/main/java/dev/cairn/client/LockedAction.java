@@ -3,7 +3,7 @@ package dev.cairn.client;
 /**
  * Work without a result that runs under a lock; see {@link EtcdClient#runWithLock}.
  *
- * @param <E> what the work may throw
+ * @param <E> the exception that the work may throw
  */
 @FunctionalInterface
 public interface LockedAction<E extends Exception> {

@@ -4,7 +4,7 @@ package dev.cairn.client;
  * Work that runs under a lock; see {@link EtcdClient#withLock}.
  *
  * @param <T> the result
- * @param <E> what the work may throw
+ * @param <E> the exception that the work may throw
  */
 @FunctionalInterface
 public interface LockedWork<T, E extends Exception> {

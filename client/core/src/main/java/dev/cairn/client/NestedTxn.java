@@ -44,12 +44,12 @@ public record NestedTxn(List<Compare> conditions, List<TxnStep> success, List<Tx
         }
     }
 
-    /** Steps without a condition. */
+    /** Returns a transaction that runs these steps without a condition. */
     public static NestedTxn of(TxnStep... steps) {
         return when().then(steps);
     }
 
-    /** Begins with conditions. */
+    /** Begins a transaction with these conditions. */
     public static NestedTxn when(Compare... conditions) {
         return new NestedTxn(List.of(conditions), List.of(), List.of());
     }
@@ -59,7 +59,7 @@ public record NestedTxn(List<Compare> conditions, List<TxnStep> success, List<Tx
         return new NestedTxn(conditions, joined(success, steps), failure);
     }
 
-    /** Adds steps for the other case. */
+    /** Adds steps for the case that a condition does not hold. */
     public NestedTxn otherwise(TxnStep... steps) {
         return new NestedTxn(conditions, success, joined(failure, steps));
     }

@@ -48,21 +48,24 @@ public sealed interface Op extends TxnStep {
             this.ttl = ttl;
         }
 
-        /** The same write for a key that is deleted when the lease ends. */
+        /** Returns the same write for a key that is deleted when the lease ends. */
         public Put with(Lease owner) {
             return withLease(owner.id());
         }
 
-        /** Like {@link #with}, for a lease that is known by its {@linkplain Leases ID}. The ID 0 means no lease. */
+        /**
+         * Attaches the key like {@link #with}, to a lease that is known by its {@linkplain Leases ID}. The ID 0 means
+         * no lease.
+         */
         public Put withLease(long id) {
             return new Put(key, value, id, Optional.empty());
         }
 
         /**
-         * The same write for a key that is deleted after this time, whatever becomes of its writer. The key gets a
-         * lease that nobody renews, in place of any other. The time is rounded up to whole seconds and to the cluster's
-         * least TTL, two seconds by default. A change of leader can extend it. Keys that are written at a high rate
-         * share leases, and may last a tenth or two seconds longer.
+         * Returns the same write for a key that is deleted after this time, whatever becomes of its writer. The key
+         * gets a lease that nobody renews, in place of any other. The time is rounded up to whole seconds and to the
+         * cluster's least TTL, two seconds by default. A change of leader can extend it. Keys that are written at a
+         * high rate share leases, and may last a tenth or two seconds longer.
          */
         public Put expireAfter(Duration time) {
             if (time.isNegative() || time.isZero()) {
@@ -71,22 +74,22 @@ public sealed interface Op extends TxnStep {
             return new Put(key, value, 0, Optional.of(time));
         }
 
-        /** The time of {@link #expireAfter}. */
+        /** Returns the time that was given to {@link #expireAfter}, if any. */
         public Optional<Duration> ttl() {
             return ttl;
         }
 
-        /** The key. */
+        /** Returns the key to write. */
         public String key() {
             return key;
         }
 
-        /** The value, read-only. */
+        /** Returns the value as a read-only buffer. */
         public ByteBuffer value() {
             return ByteBuffer.wrap(value).asReadOnlyBuffer();
         }
 
-        /** The ID of the lease; 0 for none. */
+        /** Returns the ID of the lease, or 0 if there is none. */
         public long lease() {
             return lease;
         }

@@ -27,20 +27,20 @@ public record Page(List<KeyValue> keyValues, long revision, long count, Optional
     }
 
     /**
-     * Whether keys are missing although the query has no limit, because they did not fit into the client's memory
-     * budget or timeout. {@link #next} leads to them.
+     * Returns whether keys are missing although the query has no limit, because they did not fit into the client's
+     * memory budget or timeout. {@link #next} leads to them.
      */
     public boolean isPartial() {
         return keyValues instanceof PartialList;
     }
 
-    /** The first key of this page. */
+    /** Returns the first key of this page. */
     public Optional<KeyValue> first() {
         return keyValues.isEmpty() ? Optional.empty() : Optional.of(keyValues.get(0));
     }
 
     /**
-     * The values of this page as text, by their keys and in their order.
+     * Returns the values of this page as text, by their keys and in their order.
      *
      * @throws EtcdException {@code TOO_LARGE} if the page is {@linkplain #isPartial partial}
      */

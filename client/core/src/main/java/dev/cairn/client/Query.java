@@ -15,7 +15,7 @@ public record Query(KeyRange keys, long revision, int limit, Set<Option> options
     /** The limit of a query that has not been given one. It is low enough that adding an offset does not overflow. */
     public static final int NO_LIMIT = Integer.MAX_VALUE / 2;
 
-    /** See the methods with the same names. */
+    /** The options of a query. The methods with the same names set them. */
     public enum Option {
         /** See {@link Query#serializable}. */
         SERIALIZABLE,
@@ -55,7 +55,7 @@ public record Query(KeyRange keys, long revision, int limit, Set<Option> options
         return new Query(keys, past, limit, options);
     }
 
-    /** Sets the most keys in a page. {@link Page#next} leads to the others. */
+    /** Sets the most keys in a page. {@link Page#next} leads to the remaining keys. */
     public Query limit(int keysMax) {
         return new Query(keys, revision, keysMax, options);
     }

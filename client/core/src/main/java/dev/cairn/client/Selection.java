@@ -45,17 +45,17 @@ public record Selection(Query query, SortKey sortKey, boolean descending, Revisi
         }
     }
 
-    /** Begins with all keys of the query, in their own order. */
+    /** Begins a selection with all keys of the query, in their own order. */
     public static Selection of(Query query) {
         return new Selection(query, SortKey.KEY, false, Revisions.ALL, Revisions.ALL);
     }
 
-    /** Puts the lowest first. */
+    /** Sorts by this part of the keys, the lowest first. */
     public Selection ascendingBy(SortKey key) {
         return new Selection(query, key, false, created, modified);
     }
 
-    /** Puts the highest first. */
+    /** Sorts by this part of the keys, the highest first. */
     public Selection descendingBy(SortKey key) {
         return new Selection(query, key, true, created, modified);
     }

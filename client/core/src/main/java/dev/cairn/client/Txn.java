@@ -18,12 +18,12 @@ public record Txn(List<Compare> conditions, List<Op> success, List<Op> failure) 
         failure = List.copyOf(failure);
     }
 
-    /** Operations without a condition. */
+    /** Returns a transaction that runs these operations without a condition. */
     public static Txn of(Op... operations) {
         return when().then(operations);
     }
 
-    /** Begins with conditions. */
+    /** Begins a transaction with these conditions. */
     public static Txn when(Compare... conditions) {
         return new Txn(List.of(conditions), List.of(), List.of());
     }
@@ -33,7 +33,7 @@ public record Txn(List<Compare> conditions, List<Op> success, List<Op> failure) 
         return new Txn(conditions, joined(success, operations), failure);
     }
 
-    /** Adds operations for the other case. */
+    /** Adds operations for the case that a condition does not hold. */
     public Txn otherwise(Op... operations) {
         return new Txn(conditions, success, joined(failure, operations));
     }

@@ -1,4 +1,4 @@
 package dev.cairn.client;
 
-/** What a branch of a {@link NestedTxn} may contain. Immutable. */
+/** A step that a branch of a {@link NestedTxn} may contain. Immutable. */
 public sealed interface TxnStep permits Op, Selection, Txn, NestedTxn {}

@@ -26,7 +26,8 @@ public interface Watch<T> extends AutoCloseable {
     Watch<T> forEach(Consumer<? super T> listener);
 
     /**
-     * Completes when the watch is closed, and fails when its node fails or {@link #forEach} ends for another reason.
+     * Returns a future that completes when the watch is closed. It fails when its node fails or {@link #forEach} ends
+     * for another reason.
      */
     CompletableFuture<Void> ended();
 

@@ -1,6 +1,6 @@
 package dev.cairn.client;
 
-/** What a watch reports besides the changes. */
+/** The details that a watch can report besides the changes. */
 public enum WatchOption {
     /** Fills {@link Event#previous}. */
     PREVIOUS_VALUES

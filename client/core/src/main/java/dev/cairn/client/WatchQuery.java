@@ -6,7 +6,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What {@link EtcdClient#changes} reports. By default, that is every change of the keys after the call.
+ * The description of the changes that {@link EtcdClient#changes} reports. By default, that is every change of the keys
+ * after the call.
  *
  * @param afterRevision empty for the revision at the time of the call
  * @param progressInterval empty for no reports of progress
@@ -21,11 +22,11 @@ public record WatchQuery(
 
     /** The events that the member sends. */
     public enum Filter {
-        /** Writes and deletions. */
+        /** The member sends writes and deletions. */
         ALL,
-        /** Only writes. */
+        /** The member sends only writes. */
         PUTS,
-        /** Only deletions, including those at the end of a lease. */
+        /** The member sends only deletions, including those at the end of a lease. */
         DELETES
     }
 
@@ -46,7 +47,7 @@ public record WatchQuery(
         return new WatchQuery(keys, OptionalLong.empty(), Filter.ALL, false, Optional.empty());
     }
 
-    /** Begins after this revision, such as {@link Page#revision} or {@link Changes#revision}. */
+    /** Begins the watch after this revision, such as {@link Page#revision} or {@link Changes#revision}. */
     public WatchQuery after(long revision) {
         return new WatchQuery(keys, OptionalLong.of(revision), filter, previousValues, progressInterval);
     }

@@ -1,9 +1,15 @@
 package dev.cairn.clientcore;
 
-/** What the application waits for or relies on, and so has to hear of its end. Confined to the client thread. */
+/**
+ * Work that the application waits for or relies on, so that it must be told when the work ends. Confined to the client
+ * thread.
+ */
 interface Activity {
     void start();
 
-    /** Ends it and tells the application. Works in any state: before the start, again, and after a step has thrown. */
+    /**
+     * Ends the activity and tells the application. This works in any state: before the start, a second time, and after
+     * a step has thrown.
+     */
     void abort();
 }

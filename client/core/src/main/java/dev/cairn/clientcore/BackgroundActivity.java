@@ -5,7 +5,10 @@ import dev.cairn.client.EtcdException.Reason;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** An activity that runs until it is closed or fails, with no caller waiting. {@link #ended()} is for any thread. */
+/**
+ * An activity that runs until it is closed or fails, with no caller waiting. {@link #ended()} may be called on any
+ * thread.
+ */
 abstract class BackgroundActivity implements Activity {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int RETRY_DOUBLINGS_MAX = 3;
@@ -32,8 +35,8 @@ abstract class BackgroundActivity implements Activity {
     }
 
     /**
-     * Whether the failure is the program's own, which no operator will mend: its data is too large, or it calls a
-     * member in its own JVM without the user that the member demands.
+     * Returns whether the failure is the program's own, which no operator will mend: its data is too large, or it calls
+     * a member in its own JVM without the user that the member demands.
      */
     static boolean isFinal(Caller caller, EtcdException failure) {
         boolean hasIdentity =
@@ -57,7 +60,7 @@ abstract class BackgroundActivity implements Activity {
         timer.setAt((now / pauseNanos + 1) * pauseNanos);
     }
 
-    /** Also logs the cause, because few applications look at the future. */
+    /** Ends the activity with a failure. The cause is also logged, because few applications look at the future. */
     final void abortWith(String message, Throwable cause) {
         ended.fail(cause);
         abort();

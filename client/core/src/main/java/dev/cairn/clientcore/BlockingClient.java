@@ -52,15 +52,15 @@ import java.util.stream.StreamSupport;
 public final class BlockingClient implements EtcdClient {
     private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(10);
 
-    /** That of {@code etcdctl lock}. */
+    /** The default TTL of a session is the same as in {@code etcdctl lock}. */
     private static final long SESSION_TTL_SECONDS_DEFAULT = 10;
 
-    /** The limit that {@link #observe} takes for none. Programs of earlier builds rely on that. */
+    /** {@link #observe} treats this limit as no limit, because programs of earlier builds rely on that. */
     private static final int OBSERVE_ALL = 1000;
 
     final Caller caller;
 
-    /** A client without a login. */
+    /** Creates a client without a login. */
     public BlockingClient(Connection connection) {
         this(new Caller(
                 connection, Login.anonymous(), TIMEOUT_DEFAULT, SESSION_TTL_SECONDS_DEFAULT, Scope.newRoot(), null));

@@ -26,7 +26,7 @@ final class Cache extends BackgroundActivity implements KeyCache {
     private volatile @Nullable View view;
     private volatile @Nullable EtcdException end;
 
-    /** Why the cluster refuses the mirror for now. */
+    /** The error with which the cluster currently refuses the mirror, or null. */
     private volatile @Nullable EtcdException refusal;
 
     Cache(Caller caller, KeyRange keys) {
@@ -37,7 +37,7 @@ final class Cache extends BackgroundActivity implements KeyCache {
         this.pause = connection.thread.newTimer(mirror::start);
     }
 
-    /** Its failure is the caller's. The cache starts when it has succeeded. */
+    /** Returns the first load of the keys. Its failure goes to the caller, and its success starts the cache. */
     Operation<KeyCache> firstLoad() {
         return firstLoad;
     }

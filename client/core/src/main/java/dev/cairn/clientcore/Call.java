@@ -15,11 +15,11 @@ final class Call<Q, R, T> extends Operation<T> implements Exchange.Handler<Q, R,
     private static final long PATIENCE_GROWTH_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
 
     enum Kind {
-        /** Needs no leader. */
+        /** The request needs no leader. */
         LOCAL_READ,
-        /** Does no harm if it runs twice. */
+        /** The request does no harm if it runs twice. */
         REPEATABLE,
-        /** Is repeated only after a refusal. */
+        /** The request is repeated only after a refusal. */
         WRITE
     }
 
@@ -30,13 +30,13 @@ final class Call<Q, R, T> extends Operation<T> implements Exchange.Handler<Q, R,
     private final Function<R, T> conversion;
     private final Exchange<Q, R, T> exchange;
 
-    /** Ends an attempt at a member that is frozen, for calls that outlast the caller's timeout. */
+    /** This timer ends an attempt at a member that is frozen, for calls that outlast the caller's timeout. */
     private final ClientThread.Timer patience;
 
     private long patienceNanos;
     private long sentNanos;
 
-    /** Negative until the call begins. */
+    /** The time at which the call began. It is negative before that. */
     private long begunNanos = -1;
 
     Call(Caller caller, MethodDescriptor<Q, R> method, Q request, Kind kind, Function<R, T> conversion) {
@@ -50,7 +50,10 @@ final class Call<Q, R, T> extends Operation<T> implements Exchange.Handler<Q, R,
         this.patienceNanos = Math.max(PATIENCE_NANOS_MIN, Caller.nanosOf(caller.timeout()));
     }
 
-    /** Over a slow network, a long response would never arrive if each attempt had the same time. */
+    /**
+     * Repeats the call with more time. Over a slow network, a long response would never arrive if each attempt had the
+     * same time.
+     */
     private void retryUnanswered() {
         if (connection.endpoints.isRemote() && exchange.isSent() && patienceNanos < PATIENCE_GROWTH_NANOS_MAX) {
             patienceNanos *= 2;
@@ -58,12 +61,12 @@ final class Call<Q, R, T> extends Operation<T> implements Exchange.Handler<Q, R,
         exchange.retry(Exchange.NO_RESPONSE);
     }
 
-    /** What has kept the call from its response so far. */
+    /** Returns the problem that has kept the call from its response so far. */
     String obstacle() {
         return exchange.obstacle();
     }
 
-    /** When the attempt began that got the response. */
+    /** Returns the start time of the attempt that got the response. */
     long sentNanos() {
         return sentNanos;
     }

@@ -21,13 +21,13 @@ final class CallbackPool {
     private static final int EAGER_WORKERS = 256;
     private static final long GROWTH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** Quick growth ends here, because a JVM without threads could not even report a loss. */
+    /** Quick growth ends at this number of workers, because a JVM without threads could not even report a loss. */
     private static final int QUICK_WORKERS = 2048;
 
-    /** Leaves the client thread time for renewals. */
+    /** The pause between two new workers during quick growth. It leaves the client thread time for renewals. */
     private static final long QUICK_GROWTH_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-    /** The limit of callbacks that have none, or a longer one. */
+    /** A callback is due after this time, unless its own time limit is shorter. */
     private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private static final long IDLE_SECONDS = 10;
@@ -44,7 +44,7 @@ final class CallbackPool {
     private final Executor executor;
     private final ClientThread.Timer growth;
 
-    /** At most one for each asynchronous call, each watch and each new metric. */
+    /** The queued callbacks: at most one for each asynchronous call, each watch and each new metric. */
     @GuardedBy("waiting")
     private final TreeMap<Due, Runnable> waiting = new TreeMap<>();
 
@@ -66,7 +66,7 @@ final class CallbackPool {
         growth = clientThread.newTimer(this::grow);
     }
 
-    /** Takes an idle thread or a new one, whatever the others do. For the news of a loss or a failure. */
+    /** Runs the callback at once, on an idle thread or a new one. News of a loss or a failure must not queue. */
     void runNow(Runnable callback) {
         executor.execute(callback);
     }
@@ -75,7 +75,7 @@ final class CallbackPool {
         enqueue(Long.MAX_VALUE, callback);
     }
 
-    /** @param dueNanos by the client's time */
+    /** @param dueNanos the time limit of the callback, by the client's clock */
     void enqueue(long dueNanos, Runnable callback) {
         long now = clientThread.now();
         Due due = new Due(Math.max(now, Math.min(dueNanos, now + DELAY_NANOS_MAX)), enqueued++);
@@ -111,7 +111,7 @@ final class CallbackPool {
 
     private void grow() {
         if (backlog() > 0) {
-            // Also set in advance, in case no thread can be started.
+            // The timer is also set in advance, in case no thread can be started.
             growth.set(GROWTH_NANOS);
             addWorker();
             if (workers.get() < QUICK_WORKERS && lastOverdue() != null) {
@@ -132,13 +132,13 @@ final class CallbackPool {
         }
     }
 
-    /** Of the overdue callbacks the last one goes first, because it can still be on time. */
+    /** Takes the next callback. Among overdue callbacks the latest goes first, because it can still be on time. */
     private @Nullable Runnable poll() {
         synchronized (waiting) {
             if (waiting.isEmpty()) {
                 return null;
             }
-            // Below that number each callback has a worker, which must find it even without memory.
+            // Below that number of workers, each callback has a worker, which must find it even without memory.
             Due overdue = workers.get() < EAGER_WORKERS ? null : lastOverdue();
             return waiting.remove(overdue != null ? overdue : waiting.firstKey());
         }
@@ -152,7 +152,7 @@ final class CallbackPool {
     private void work() {
         try {
             for (Runnable callback = poll(); callback != null; callback = poll()) {
-                // An interrupt was meant for the callback before.
+                // A pending interrupt was meant for the previous callback.
                 Thread.interrupted();
                 callback.run();
             }
@@ -161,7 +161,7 @@ final class CallbackPool {
         }
     }
 
-    /** Callbacks still run, but no thread stays idle. */
+    /** Closes the pool. Callbacks still run, but no thread stays idle. */
     void close() {
         closed = true;
         for (int left = backlog(); left > 0 && backlog() > 0; left--) {

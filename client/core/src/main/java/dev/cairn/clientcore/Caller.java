@@ -46,7 +46,7 @@ record Caller(
         Scope scope,
         @Nullable Executor executor) {
 
-    /** Keeps sums of nanoseconds far from overflow. */
+    /** Longer durations are cut to this one, which keeps sums of nanoseconds far from overflow. */
     static final Duration FOREVER = Duration.ofDays(36_500);
 
     Caller withTimeout(Duration limit) {
@@ -69,12 +69,12 @@ record Caller(
         return new Caller(connection, login, timeout, sessionTtlSeconds, scope, other);
     }
 
-    /** Starts an activity that ends with this client at the latest. Any thread. */
+    /** Starts an activity that ends with this client at the latest. Any thread may call this. */
     void open(Activity activity) {
         connection.thread.execute(() -> connection.start(activity, scope));
     }
 
-    /** Lets a running activity end with this client at the latest. Client thread. */
+    /** Lets a running activity end with this client at the latest. Only the client thread calls this. */
     <A extends Activity> A own(A activity) {
         connection.assign(activity, scope);
         return activity;
@@ -89,7 +89,7 @@ record Caller(
         return duration.isNegative() ? 0 : (duration.compareTo(FOREVER) < 0 ? duration : FOREVER).toNanos();
     }
 
-    /** Leases count whole seconds. */
+    /** Rounds the TTL up, because leases count whole seconds. */
     static long secondsOf(Duration ttl) {
         return ttl.toSeconds() + (ttl.toNanosPart() > 0 && ttl.toSeconds() < Long.MAX_VALUE ? 1 : 0);
     }
@@ -129,7 +129,7 @@ record Caller(
         return request(read(Messages.range(selection), response -> Messages.page(selection, response)));
     }
 
-    /** A linearizable read that needs no permission for any key. */
+    /** Returns a linearizable read that needs no permission for any key. */
     Operation<MemberListResponse> catchUp() {
         return repeatable(
                 ClusterGrpc.getMemberListMethod(),
@@ -209,7 +209,7 @@ record Caller(
         return request(granting).orDispose(lease -> ((RenewedLease) lease).abort());
     }
 
-    /** @param type what the caller sees of the lock */
+    /** @param type the interface through which the caller sees the lock */
     <T extends Lock> Request<T> acquire(String name, String value, Class<T> type) {
         Contender contender = new Contender(this, name, value, FOREVER);
         Operation<T> winning = contender.map(won -> type.cast(won.orElseThrow()));

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * are for any thread; the state is confined to the client thread.
  */
 final class Candidate extends BackgroundActivity implements Candidacy {
-    /** Keeps a callback that throws, or a full store, from causing a busy loop. */
+    /** The pause before the next campaign keeps a callback that throws, or a full store, from causing a busy loop. */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Caller caller;
@@ -28,12 +28,12 @@ final class Candidate extends BackgroundActivity implements Candidacy {
     private final Runnable onDeposed;
     private final ClientThread.Timer pause;
 
-    /** Ends the lead of a closed candidate whose callbacks do not return. */
+    /** This timer ends the lead of a closed candidate whose callbacks do not return. */
     private final ClientThread.Timer patience;
 
     private @Nullable Contender contender;
 
-    /** From the election until {@code onDeposed} has returned. */
+    /** The current term, from the election until {@code onDeposed} has returned. */
     private volatile @Nullable Term term;
 
     private volatile boolean closed;
@@ -99,7 +99,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
             try {
                 current.resigned.await(Caller.nanosOf(caller.timeout()), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
-                // The resignation goes on.
+                // The resignation goes on in the background.
                 Thread.currentThread().interrupt();
             }
         }
@@ -116,17 +116,17 @@ final class Candidate extends BackgroundActivity implements Candidacy {
         }
     }
 
-    /** One time in the lead. It has a callback thread to itself, which keeps its two callbacks in order. */
+    /** One term as the leader. It has a callback thread to itself, which keeps its two callbacks in order. */
     private final class Term {
         private final HeldLock lock;
         private final Semaphore over = new Semaphore(0);
         private final CountDownLatch resigned = new CountDownLatch(1);
         private volatile @Nullable Thread thread;
 
-        /** Cancelling it interrupts {@code onElected}, and nothing after that. */
+        /** The task that runs {@code onElected}. Cancelling it interrupts that callback, and no later one. */
         private final FutureTask<?> leading = new FutureTask<>(this::lead, true);
 
-        // Confined to the term's thread.
+        // These fields are confined to the term's thread.
         private boolean announced;
         private boolean threw;
 

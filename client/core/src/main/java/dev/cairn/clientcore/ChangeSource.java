@@ -15,7 +15,7 @@ final class ChangeSource implements ItemSource<Changes> {
     /** The revision of each item without events that the stream holds. */
     private final Queue<Long> progress = new ArrayDeque<>(1);
 
-    /** @param query must have its revision */
+    /** @param query must name the revision after which the watch begins */
     ChangeSource(Caller caller, WatchQuery query) {
         stream = new EventStream(caller, query.keys(), query.afterRevision().orElseThrow(), query.previousValues());
         if (query.filter() == WatchQuery.Filter.PUTS) {

@@ -25,12 +25,12 @@ final class ClientThread implements Executor {
     private final long originNanos;
     private long timersSet;
 
-    /** Held by the running task. It is contended only after {@link #stop}. */
+    /** The running task holds this lock. It is contended only after {@link #stop}. */
     private final Object turn = new Object();
 
     private volatile boolean stopped;
 
-    /** @param onFailure gets what a task has thrown, before the next task runs */
+    /** @param onFailure gets the exception that a task has thrown, before the next task runs */
     ClientThread(ThreadOwner owner, LongSupplier clock, Consumer<Throwable> onFailure) {
         this.thread = owner.newThread("etcd-client", this::loop);
         this.clock = clock;
@@ -42,7 +42,10 @@ final class ClientThread implements Executor {
         thread.start();
     }
 
-    /** Any thread. Each task runs once. After {@link #stop} its caller runs it, and it finds everything closed. */
+    /**
+     * Queues a task, which runs exactly once. Any thread may call this. After {@link #stop}, the calling thread runs
+     * the task, which then finds everything closed.
+     */
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
@@ -53,7 +56,7 @@ final class ClientThread implements Executor {
         }
     }
 
-    /** Called by a task. Timers no longer fire, and the thread ends. */
+    /** Stops the timers and ends the thread. Only a task may call this. */
     void stop() {
         stopped = true;
     }
@@ -75,7 +78,10 @@ final class ClientThread implements Executor {
         }
     }
 
-    /** Returns how long there is nothing to do. Timers go first, so that no flood of calls delays a loss. */
+    /**
+     * Runs the next timer or task, and returns how long there is nothing to do. Timers go first, so that no flood of
+     * calls delays a loss.
+     */
     long runNext() {
         synchronized (turn) {
             try {
@@ -92,17 +98,17 @@ final class ClientThread implements Executor {
         }
     }
 
-    /** The client's time, in nanoseconds. Any thread. */
+    /** Returns the client's time in nanoseconds. Any thread may call this. */
     long now() {
         return clock.getAsLong() - originNanos;
     }
 
-    /** Any thread. The timer is not set yet. */
+    /** Returns a timer that is not set yet. Any thread may call this. */
     Timer newTimer(Runnable task) {
         return new Timer(task);
     }
 
-    /** Runs its task once each time it is set. Confined to the client thread. */
+    /** A timer runs its task once each time it is set. Confined to the client thread. */
     final class Timer implements Comparable<Timer> {
         private final Runnable task;
         private long dueNanos;
@@ -116,7 +122,10 @@ final class ClientThread implements Executor {
             setAt(now() + delayNanos);
         }
 
-        /** Replaces an earlier setting. Reads no clock, so a pause of the thread cannot move the deadline. */
+        /**
+         * Sets the timer, in place of an earlier setting. This reads no clock, so a pause of the thread cannot move the
+         * deadline.
+         */
         void setAt(long deadlineNanos) {
             cancel();
             dueNanos = deadlineNanos;

@@ -123,7 +123,10 @@ final class Commit extends Operation<NestedTxn.Result> {
                 this::fail);
     }
 
-    /** A failure would tell the caller that nothing was written. */
+    /**
+     * A transaction that has run succeeds with its partial pages. A failure would tell the caller that nothing was
+     * written.
+     */
     @Override
     void finishEarly(boolean timedOut) {
         // Each listing that ends starts the next one, and there is at most one for each operation.

@@ -40,7 +40,10 @@ public final class Connection {
     final ClientThread thread;
     final CallbackPool callbacks;
 
-    /** Reads long responses from the store, in order. Its queue has those of the open calls and watches. */
+    /**
+     * This pool reads long responses from the store, in order. Its queue holds the responses of the open calls and
+     * watches.
+     */
     final ThreadPoolExecutor decoder = new ThreadPoolExecutor(
             0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> threads.newThread("etcd-decode", task));
 
@@ -53,7 +56,7 @@ public final class Connection {
     /** The heap that the keys of all unfinished {@linkplain Listing listings} take. */
     long listedBytes;
 
-    /** The asynchronous calls whose stages have not returned. */
+    /** The number of asynchronous calls whose stages have not returned. */
     final AtomicInteger asyncCalls = new AtomicInteger();
 
     /** The size of the values that asynchronous calls have yet to write. */
@@ -62,12 +65,12 @@ public final class Connection {
     final Endpoints endpoints;
     final boolean failsOver;
 
-    /** For one response, and for the values of all asynchronous writes. */
+    /** The size limit of one response, and of the values of all asynchronous writes together. */
     final long bytesMax;
 
     private final Consumer<Throwable> onFailure;
 
-    /** All that is open, with the scope of the client that has opened it. */
+    /** The open activities, each with the scope of the client that has opened it. */
     private final Map<Activity, Scope> activities = new LinkedHashMap<>();
 
     /** The scope of activities that serve several clients. */
@@ -75,7 +78,10 @@ public final class Connection {
 
     private boolean watchesRoot;
 
-    /** Known before it is in the map, because adding it may run out of memory. */
+    /**
+     * The activity that is being registered. It is noted here first, because adding it to the map may run out of
+     * memory.
+     */
     private @Nullable Activity arriving;
 
     private boolean closed;
@@ -83,13 +89,13 @@ public final class Connection {
     private final AtomicInteger generation = new AtomicInteger();
     private int tokenGeneration;
 
-    /** Whether the member waits for its first quorum. Any thread. */
+    /** Whether the member waits for its first quorum. Any thread may read this. */
     private volatile boolean starting;
 
-    /** Why activities are aborted, unless the application has asked for that. */
+    /** The failure for which activities are aborted, unless the application has asked for that. */
     private @Nullable Throwable failure;
 
-    /** Created in advance, for a time without memory. */
+    /** The handler of failures is created in advance, because no memory may be left when it is needed. */
     private final Consumer<Throwable> recovery = this::abortAfter;
 
     /**
@@ -98,7 +104,7 @@ public final class Connection {
      * @param failsOver whether the next attempt may reach another member
      * @param heapBytes the memory budget
      * @param clock monotonic, in nanoseconds
-     * @param onFailure hears that the client's own code has thrown, which ends all that is open. Must not block
+     * @param onFailure is told when the client's own code has thrown, which ends all open activities. It must not block
      */
     public Connection(
             Endpoints endpoints, boolean failsOver, long heapBytes, LongSupplier clock, Consumer<Throwable> onFailure) {
@@ -106,7 +112,10 @@ public final class Connection {
         thread.start();
     }
 
-    /** Starts no thread. A simulation runs the callbacks, and calls {@link ClientThread#runNext} itself. */
+    /**
+     * Creates a connection without threads. A simulation runs the callbacks, and calls {@link ClientThread#runNext}
+     * itself.
+     */
     Connection(
             Endpoints endpoints,
             boolean failsOver,
@@ -131,7 +140,9 @@ public final class Connection {
         thread.execute(() -> callbacks.enqueue(listener));
     }
 
-    /** Logs on a callback thread, because the cause's methods may be code of the application. Any thread. */
+    /**
+     * Logs on a callback thread, because the cause's methods may be code of the application. Any thread may call this.
+     */
     void warn(String message, Throwable cause) {
         notifyListener(() -> {
             try {
@@ -147,12 +158,12 @@ public final class Connection {
         thread.execute(() -> start(activity));
     }
 
-    /** The activity is aborted with the connection, unless it is {@linkplain #forget forgotten} before. */
+    /** Starts the activity. It is aborted with the connection, unless it is {@linkplain #forget forgotten} before. */
     void start(Activity activity) {
         start(activity, shared);
     }
 
-    /** The activity is also aborted when this scope is closed. */
+    /** Starts the activity, which is also aborted when this scope is closed. */
     void start(Activity activity, Scope scope) {
         arriving = activity;
         register(activity, scope);
@@ -185,7 +196,10 @@ public final class Connection {
         OutOfMemory.outlast(recovery, cause);
     }
 
-    /** The task may have left anything half done, so nothing that is open can be trusted to go on. */
+    /**
+     * Aborts all activities after a task has thrown. The task may have left anything half done, so no activity can be
+     * trusted to go on.
+     */
     private void abortAfter(Throwable cause) {
         onFailure.accept(cause);
         if (arriving != null) {
@@ -201,20 +215,23 @@ public final class Connection {
         callbacks.runNow(() -> LOG.error("the client has failed; its calls, watches and locks have ended", cause));
     }
 
-    /** In one task, so that no contender wins a lock that another one gives up here. */
+    /** Aborts all activities in one task, so that no contender wins a lock that another contender gives up here. */
     private void abortAll() {
         for (Activity activity : List.copyOf(activities.keySet())) {
             try {
                 activity.abort();
             } catch (RuntimeException | LinkageError e) {
-                // The others still have to hear of their end.
+                // The other activities must still be told of their end.
                 forget(activity);
                 callbacks.runNow(() -> LOG.error("failed to end {}", activity, e));
             }
         }
     }
 
-    /** Ends all calls, watches, leases and locks, and waits this long for the revocations. New ones may follow. */
+    /**
+     * Ends all calls, watches, leases and locks, and waits this long for the revocations. The connection then accepts
+     * new work.
+     */
     public void reset(Duration limit) {
         CountDownLatch revoked = new CountDownLatch(1);
         thread.execute(() -> {
@@ -230,7 +247,7 @@ public final class Connection {
         }
     }
 
-    /** Refuses new work, and then ends the rest as {@link #reset} does. Idempotent. */
+    /** Refuses new work, and then ends the open activities as {@link #reset} does. Idempotent. */
     public void close(Duration limit) {
         thread.execute(() -> closed = true);
         reset(limit);
@@ -242,7 +259,10 @@ public final class Connection {
         });
     }
 
-    /** The application closes a client. One in the process ends with its member instead. Any thread. */
+    /**
+     * Closes a remote client for the application. A client in the process ends with its member instead. Any thread may
+     * call this.
+     */
     void closeIfRemote(Scope scope) {
         if (!endpoints.isRemote()) {
             return;
@@ -294,7 +314,7 @@ public final class Connection {
         }
     }
 
-    /** Tells whether the member has yet to meet a quorum, which takes as long as the other instances need to start. */
+    /** Notes whether the member has yet to meet a quorum, which takes as long as the other instances need to start. */
     public void setStarting(boolean withoutFirstQuorum) {
         starting = withoutFirstQuorum;
     }
@@ -304,7 +324,7 @@ public final class Connection {
     }
 
     /**
-     * Call after the cluster's clock has jumped: a lease that keys share may then have less time left than it seems.
+     * Notes that the cluster's clock has jumped: a lease that keys share may then have less time left than it seems.
      */
     public void clockHasJumped() {
         thread.execute(expiryLeases::forget);
@@ -319,7 +339,7 @@ public final class Connection {
             generation.incrementAndGet();
             tokenGeneration++;
             expiryLeases.forget();
-            // Their revocations go to the new cluster, whose backup may have them.
+            // The revocations go to the new cluster, which may have restored these leases from a backup.
             List.copyOf(activities.keySet()).stream()
                     .filter(RenewedLease.class::isInstance)
                     .forEach(Activity::abort);
@@ -327,7 +347,10 @@ public final class Connection {
         thread.execute(then);
     }
 
-    /** How often the cluster has been replaced. A revision is valid within one generation. Any thread. */
+    /**
+     * Returns how often the cluster has been replaced. A revision is valid within one generation. Any thread may call
+     * this.
+     */
     int generation() {
         return generation.get();
     }
@@ -342,7 +365,7 @@ public final class Connection {
         return tokenGeneration;
     }
 
-    /** Lets the calls that end from now on say why. */
+    /** Sets the cause that calls report if they are aborted from now on. */
     public void explain(Throwable cause) {
         thread.execute(() -> failure = cause);
     }
@@ -354,7 +377,7 @@ public final class Connection {
         return failure == null ? text : text + ": " + failure;
     }
 
-    /** Tells whether an activity has ended in order, or by a failure of the member or the client. */
+    /** Tells the application whether an activity has ended in order, or by a failure of the member or the client. */
     void announceEnd(Notice<Void> ended) {
         if (failure == null) {
             ended.complete(null);

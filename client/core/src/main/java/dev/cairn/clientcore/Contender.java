@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Contender extends Operation<Optional<HeldLock>> {
     /**
-     * Even a free lock takes a grant, a write and a read. Each of them gets this time, or a very short wait could never
-     * win.
+     * Even a free lock takes a grant, a write and a read. Each of these requests gets this time, or a very short wait
+     * could never win.
      */
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -58,7 +58,7 @@ final class Contender extends Operation<Optional<HeldLock>> {
         this.patience = caller.connection().thread.newTimer(this::timeOut);
     }
 
-    /** The contenders of a name. */
+    /** Returns the query for the keys of the contenders for a name. */
     static Query queueOf(String name) {
         return Query.prefix(name + "/");
     }
@@ -129,7 +129,7 @@ final class Contender extends Operation<Optional<HeldLock>> {
                 this::failed);
     }
 
-    /** Reads the newest older key, provided that the contender's own one still exists. */
+    /** Reads the newest older key, provided that the contender's own key still exists. */
     private void readPredecessor(HeldLock place) {
         allowSteps(3);
         RangeRequest.Builder older = Messages.range(queueOf(name).keysOnly().limit(1)).toBuilder()

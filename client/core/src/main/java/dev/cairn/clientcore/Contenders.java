@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Limits how many contenders of one connection queue in the store for one name. Each of those has a lease and a watch,
- * and reads the whole queue. The others wait here, in order, and cost the member nothing. Their number is bounded by
- * the open calls. Confined to the client thread.
+ * Limits how many contenders of one connection queue in the store for one name. Each contender in the store has a lease
+ * and a watch, and reads the whole queue. Further contenders wait here, in order, and cost the member nothing. Their
+ * number is bounded by the open calls. Confined to the client thread.
  */
 final class Contenders {
     private static final int ADMITTED_MAX = 128;
@@ -40,7 +40,7 @@ final class Contenders {
         all.admitted.remove(contender);
         all.waiting.remove(contender);
         if (!all.waiting.isEmpty()) {
-            // In a new task, because this one may go on to abort them all.
+            // The next contenders are admitted in a new task, because the current task may go on to abort them all.
             thread.execute(() -> admitWaiting(name));
         } else if (all.admitted.isEmpty()) {
             byName.remove(name);

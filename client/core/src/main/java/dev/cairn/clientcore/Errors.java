@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the status of a call means for a client. Stateless. */
+/** Translates the status of a call into what it means for a client. Stateless. */
 final class Errors {
-    /** The member has not acted on the request, and may accept it later. */
+    /** After these errors, the member has not acted on the request, and may accept it later. */
     private static final Set<String> PASSING_REFUSALS = Set.of(
             CallStream.NOT_SERVING,
             EtcdError.AUDIT_BLOCKED_TEXT,
@@ -35,7 +35,7 @@ final class Errors {
     private static final Set<String> REFUSALS_WITHOUT_CODE =
             Set.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED.message(), EtcdError.PASSWORD_TOO_LONG.message());
 
-    /** A member says this of a request that it has not read. */
+    /** A member refuses a request with this text when it has not read the request. */
     private static final String BEYOND_RECEIVE_LIMIT = "grpc: received message larger than max";
 
     /** etcd's gRPC proxy passes an error on with its text, but without its code. */
@@ -50,7 +50,9 @@ final class Errors {
                 status.getDescription(), status.getCode().name());
     }
 
-    /** The status for which a watch was refused or cancelled. Its reason gives that as text. */
+    /**
+     * Returns the status for which a watch was refused or cancelled. The response has it only as text, in its reason.
+     */
     static Status ofWatch(WatchResponse cancelled) {
         if (cancelled.getCompactRevision() != 0) {
             return EtcdError.COMPACTED.status();
@@ -61,7 +63,7 @@ final class Errors {
                 : Status.INVALID_ARGUMENT.withDescription(text);
     }
 
-    /** The failure of a watch or a scan whose revision belongs to a former cluster. */
+    /** Returns the failure of a watch or a scan whose revision belongs to a former cluster. */
     static EtcdException clusterReplaced() {
         return new EtcdException(
                 Reason.COMPACTED, "the cluster has been replaced, as by a restore; read the keys again");
@@ -71,7 +73,7 @@ final class Errors {
         return OUTDATED_LOGIN.contains(textOf(status));
     }
 
-    /** {@code UNAVAILABLE} only if the request has had no effect. */
+    /** Returns the reason for a status. It is {@code UNAVAILABLE} only if the request has had no effect. */
     private static Reason reasonOf(Status status) {
         String text = textOf(status);
         if (PASSING_REFUSALS.contains(text)) {
@@ -105,13 +107,13 @@ final class Errors {
         return isAboutResponse(status) || status.getCause() != null ? Reason.OUTCOME_UNKNOWN : reasonOf(status);
     }
 
-    /** The outcome of a read does not matter. */
+    /** A read changes nothing, so an unknown outcome counts as {@code UNAVAILABLE}. */
     static Reason reasonOfRead(Status status) {
         Reason reason = reasonOf(status);
         return reason == Reason.OUTCOME_UNKNOWN ? Reason.UNAVAILABLE : reason;
     }
 
-    /** Whether the request was served, and only its response could not be delivered. */
+    /** Returns whether the request was served, and only its response could not be delivered. */
     private static boolean isAboutResponse(Status status) {
         String text = textOf(status);
         return status.getCode() == Status.Code.RESOURCE_EXHAUSTED

@@ -51,12 +51,12 @@ final class EventStream extends StreamSource<WatchRequest, WatchResponse, List<E
     /** The highest revision that a member has reported of its store. */
     private long storeRevision;
 
-    /** The events so far of a revision that may go on in the next fragment. */
+    /** The events received so far of a revision that may go on in the next fragment. */
     private List<Event> partial = new ArrayList<>();
 
     private long partialBytes;
 
-    /** The retries after responses that were too large, since {@link #revision} has last advanced. */
+    /** The number of retries after responses that were too large, since {@link #revision} has last advanced. */
     private int oversizeRetries;
 
     private @Nullable Operation<?> historyCheck;
@@ -64,7 +64,7 @@ final class EventStream extends StreamSource<WatchRequest, WatchResponse, List<E
     private @Nullable LongConsumer onProgress;
 
     EventStream(Caller caller, KeyRange keys, long afterRevision, boolean previousValues) {
-        // Leaving a member that has lost its leader is of use only if there is another one.
+        // Leaving a member that has lost its leader is of use only if there is another member.
         super(caller, WatchGrpc.getWatchMethod(), caller.connection().failsOver);
         this.caller = caller;
         this.keys = keys;
@@ -77,18 +77,21 @@ final class EventStream extends StreamSource<WatchRequest, WatchResponse, List<E
         this.progress = caller.connection().thread.newTimer(this::requestProgress);
     }
 
-    /** Call before the first item is asked for. */
+    /** Filters these events out. This must be called before the first item is asked for. */
     void exclude(WatchCreateRequest.FilterType events) {
         request.addFilters(events);
     }
 
-    /** Makes each progress an item without events, whose revision goes to the listener beforehand. */
+    /** Makes each report of progress an item without events, whose revision goes to the listener beforehand. */
     void reportProgress(Duration interval, LongConsumer listener) {
         progressNanos = Math.min(PROGRESS_NANOS, Caller.nanosOf(interval));
         onProgress = listener;
     }
 
-    /** Succeeds with the first events after the revision, or with none if there may have been some. */
+    /**
+     * Returns an operation that succeeds with the first events after the revision, or with an empty list if it may have
+     * missed events.
+     */
     static Operation<List<Event>> firstChange(Caller caller, KeyRange keys, long afterRevision) {
         EventStream stream = new EventStream(caller, keys, afterRevision, false);
         return new Operation<>() {
@@ -217,7 +220,7 @@ final class EventStream extends StreamSource<WatchRequest, WatchResponse, List<E
                 this::fail);
     }
 
-    /** A read that the watch's user may make, and that is cheaper than one of the range. */
+    /** Returns a read that the watch's user may make, and that is cheaper than a read of the whole range. */
     static Query firstKeyOf(KeyRange keys) {
         return Query.of(KeyRange.of(keys.start(), new byte[0])).keysOnly();
     }

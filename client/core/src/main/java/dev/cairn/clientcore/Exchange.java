@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The attempts at one call or stream. Each logs in if that is due, finds a member, and brings its responses to the
- * client thread in order. The handler hears only of the latest attempt. Confined to the client thread.
+ * The attempts at one call or stream. Each attempt logs in if that is due, finds a member, and brings its responses to
+ * the client thread in order. The handler hears only of the latest attempt. Confined to the client thread.
  *
  * @param <T> a response after its conversion
  */
@@ -28,21 +28,21 @@ final class Exchange<Q, R, T> {
     static final String NO_RESPONSE = "no response";
 
     interface Handler<Q, R, T> {
-        /** Called just before each attempt is sent. */
+        /** Returns the request. This is called just before each attempt is sent. */
         Q request();
 
-        /** Whether the request does no harm if it runs twice. */
+        /** Returns whether the request does no harm if it runs twice. */
         boolean isRepeatable();
 
-        /** May run on {@code etcd-decode}, so it uses no state. */
+        /** Converts a response. This may run on {@code etcd-decode}, so it must use no state. */
         T convert(R response);
 
         void onResponse(T response);
 
-        /** The attempt has ended. There is no other one without {@link #retry}. */
+        /** The attempt has ended. No further attempt follows without {@link #retry}. */
         void onEnd(Status status);
 
-        /** Whether the request names a revision of a cluster that has been replaced. */
+        /** Returns whether the request names a revision of a cluster that has been replaced. */
         default boolean isObsolete() {
             return false;
         }
@@ -122,7 +122,7 @@ final class Exchange<Q, R, T> {
         return member == null ? problem : member.describe(problem);
     }
 
-    /** Whether a request was sent since the last {@link #retry}. */
+    /** Returns whether a request was sent since the last {@link #retry}. */
     boolean isSent() {
         return unrefused;
     }
@@ -136,7 +136,7 @@ final class Exchange<Q, R, T> {
         return loggingIn ? "cannot log in: " + caller.login().obstacle() : obstacle;
     }
 
-    /** Empty between two attempts. */
+    /** Returns the stream of the current attempt. The result is empty between two attempts. */
     Optional<CallStream<Q>> stream() {
         return attempt == null ? Optional.empty() : Optional.of(attempt.stream);
     }
@@ -167,10 +167,10 @@ final class Exchange<Q, R, T> {
         private final String token;
         private final CallStream<Q> stream;
 
-        /** The events that are with the decoder. Later ones follow them there, to keep their order. */
+        /** The number of events that wait in the decoder. Later events follow them there, to keep their order. */
         private int decoding;
 
-        /** Whether its only response has come. Its status follows, and must not count as a cancellation. */
+        /** Whether the attempt's only response has come. The status follows, and must not count as a cancellation. */
         private boolean complete;
 
         Attempt(Endpoint port, String token) {

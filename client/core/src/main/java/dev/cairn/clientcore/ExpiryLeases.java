@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leases for keys that expire. Each write gets a lease with its exact TTL, until many with a similar TTL come at
- * once. Those then share leases, as in Kubernetes; otherwise rewriting one key would fill the cluster with empty
+ * once. These writes then share leases, as in Kubernetes; otherwise rewriting one key would fill the cluster with empty
  * leases.
  *
  * <p>A shared lease is handed out for one <em>window</em>, which is at most a twentieth of the TTL and at least a
@@ -22,7 +22,7 @@ final class ExpiryLeases {
     /** This many writes in a window get leases of their own. */
     private static final int UNSHARED_MAX = 100;
 
-    /** Bounds the work of one expiry, and of the check of permissions when a key is attached. */
+    /** This limit bounds the work of one expiry, and of the check of permissions when a key is attached. */
     private static final int WRITES_PER_LEASE_MAX = 1000;
 
     private static final int WINDOWS_PER_TTL = 20;
@@ -52,7 +52,7 @@ final class ExpiryLeases {
         return caller.grant(ttlSeconds).map(granted -> new Grant(granted.getID(), false));
     }
 
-    /** Shares none of the present leases any more: one has ended early, or a virtual clock has jumped. */
+    /** Stops sharing the present leases, because one of them has ended early, or a virtual clock has jumped. */
     void forget() {
         groups.clear();
     }
@@ -88,7 +88,7 @@ final class ExpiryLeases {
             return wasBusy || writes > UNSHARED_MAX;
         }
 
-        /** Gives the lease to those who wait, as far as it goes, and asks for another one for the rest. */
+        /** Gives the lease to as many waiting writes as may share it, and asks for another lease for the rest. */
         private void serve() {
             while (!waiting.isEmpty() && granting == null) {
                 Share first = waiting.iterator().next();

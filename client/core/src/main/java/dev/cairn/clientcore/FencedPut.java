@@ -9,15 +9,18 @@ import dev.cairn.client.TxnResult;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 
 /**
- * A put that may be repeated. Each attempt names the version that it replaces, so one that a frozen member delivers
- * late cannot overwrite a later write. The result is the revision at which the key got the value.
+ * A put that may be repeated. Each attempt names the version that it replaces, so an attempt that a frozen member
+ * delivers late cannot overwrite a later write. The result is the revision at which the key got the value.
  */
 final class FencedPut extends Operation<Long> {
     private final Caller caller;
     private final Op.Put put;
     private long modRevision;
 
-    /** @param modRevision that of the key as last seen, or 0 for an absent key. A wrong one costs a second attempt */
+    /**
+     * @param modRevision the key's revision as last seen, or 0 for an absent key. A wrong revision costs a second
+     *     attempt
+     */
     FencedPut(Caller caller, Op.Put put, long modRevision) {
         this.caller = caller;
         this.put = put;

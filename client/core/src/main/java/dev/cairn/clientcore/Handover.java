@@ -48,7 +48,7 @@ final class Handover<T> {
         return handover.future;
     }
 
-    /** The caller shows that it is there. */
+    /** Notes that the caller is still interested in the result. */
     void attend() {
         Request<T> request;
         CompletableFuture<T> started;

@@ -10,7 +10,7 @@ import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.util.concurrent.CompletableFuture;
 
-/** The key of a contender and its lease. The application gets it once it is the oldest. Thread-safe. */
+/** The key of a contender and its lease. The application gets the lock once its key is the oldest. Thread-safe. */
 final class HeldLock implements Leadership {
     private final Caller caller;
     private final RenewedLease lease;
@@ -24,7 +24,10 @@ final class HeldLock implements Leadership {
         this.createRevision = createRevision;
     }
 
-    /** Gives the lease up when somebody deletes the key, or when that can no longer be seen. Client thread. */
+    /**
+     * Gives the lease up when somebody deletes the key, or when the key can no longer be watched. Only the client
+     * thread calls this.
+     */
     void watchKey() {
         Observation<Boolean> exists = new Observation<>(
                 caller,

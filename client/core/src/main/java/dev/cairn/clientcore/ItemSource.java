@@ -5,9 +5,12 @@ import java.util.function.Consumer;
 
 /** Produces the items of a watch on demand. Any thread may create it; its methods are for the client thread. */
 interface ItemSource<T> {
-    /** Call only after the previous item has come. A failure is final, and may also come between two calls. */
+    /**
+     * Asks for the next item, which is allowed only after the previous item has come. A failure is final, and may also
+     * come between two calls.
+     */
     void next(Consumer<T> onItem, Consumer<EtcdException> onFailure);
 
-    /** Nothing is reported afterwards. Idempotent. */
+    /** Closes the source. Nothing is reported afterwards. Idempotent. */
     void close();
 }

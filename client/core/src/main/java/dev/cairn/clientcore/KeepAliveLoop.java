@@ -21,7 +21,10 @@ final class KeepAliveLoop extends BackgroundActivity implements Leases.KeepAlive
     private final ClientThread.Timer pause;
     private @Nullable Operation<?> renewal;
 
-    /** Also the time after which an unanswered renewal is sent again. The first response tells the TTL. */
+    /**
+     * The time between renewals, after which an unanswered renewal is also sent again. The first response gives the TTL
+     * from which it follows.
+     */
     private Duration interval = Duration.ofSeconds(1);
 
     KeepAliveLoop(Caller caller, long id) {

@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The methods of {@link KeptKey} are for any thread; the state is confined to the client thread.
  */
 final class Keeper extends BackgroundActivity implements KeptKey {
-    /** Keeps a full store, or a program that deletes the key, from causing a busy loop. */
+    /**
+     * The pause before the next write keeps a full store, or a program that deletes the key, from causing a busy loop.
+     */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Caller caller;
@@ -52,7 +54,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
         this.pause = connection.thread.newTimer(this::resume);
     }
 
-    /** The first write, whose failure is the caller's. The keeper starts when it has succeeded. */
+    /** Returns the first write. Its failure goes to the caller, and its success starts the keeper. */
     Operation<KeptKey> firstWrite() {
         Write write = new Write(null);
         return write.map(revision -> {
@@ -72,7 +74,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
         var unused = caller.request(updating(value)).await();
     }
 
-    /** The result is the revision of the write. Any thread. */
+    /** Returns an update whose result is the revision of the write. Any thread may call this. */
     Operation<Long> updating(byte[] value) {
         return new Update(Op.put(key, value));
     }

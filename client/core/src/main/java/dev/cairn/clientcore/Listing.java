@@ -25,7 +25,10 @@ final class Listing extends Operation<Page> {
     private final Connection connection;
     private final Operation<Page> firstRead;
 
-    /** Null for a page of a transaction, which cannot be read anew and must not fail after the commit. */
+    /**
+     * The query of the first page. It is null for a page of a transaction, which cannot be read anew and must not fail
+     * after the commit.
+     */
     private final @Nullable Query query;
 
     private final List<KeyValue> keyValues = new ArrayList<>();
@@ -45,7 +48,7 @@ final class Listing extends Operation<Page> {
         return new Listing(caller, caller.range(query), query);
     }
 
-    /** Completes a page of a transaction that was sent in this generation of the cluster. It never fails. */
+    /** Completes a page of a transaction that was sent in this generation of the cluster. This listing never fails. */
     static Listing after(Caller caller, Page page, int generation) {
         Listing listing = new Listing(caller, Operation.of(page), null);
         listing.generation = generation;

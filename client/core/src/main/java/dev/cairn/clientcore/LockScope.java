@@ -67,7 +67,7 @@ final class LockScope {
             }
         }
 
-        /** Called by the worker. Takes back an interrupt that the work has not consumed. */
+        /** The worker calls this after its work. It clears an interrupt that the work has not consumed. */
         synchronized void stop() {
             if (interrupted && !stopped) {
                 Thread.interrupted();
@@ -95,7 +95,7 @@ final class LockScope {
         return result;
     }
 
-    /** Runs on a callback thread, or on the application's executor. */
+    /** Starts the work under the lock. This runs on a callback thread, or on the application's executor. */
     private static <T> void startHolding(
             Caller caller,
             Lock lock,

@@ -25,16 +25,19 @@ final class Login {
     private final @Nullable Supplier<Credentials> credentials;
     private final Set<Operation<String>> waiting = new LinkedHashSet<>();
 
-    /** Null before a login; empty while no token is needed. */
+    /** The token is null before a login, and empty while no token is needed. */
     private @Nullable String token;
 
-    /** Runs while somebody waits. */
+    /** The call that logs in. It runs while an operation waits for the token. */
     private @Nullable Call<?, ?, AuthenticateResponse> call;
 
     /** Whether a call of the supplier runs and is not overdue. */
     private AtomicBoolean asking = new AtomicBoolean();
 
-    /** Doubles with each overdue call of the supplier, so one that always hangs takes 22 threads in a year. */
+    /**
+     * The time limit of the supplier. It doubles with each overdue call, so a supplier that always hangs takes 22
+     * threads in a year.
+     */
     private long patienceNanos = PATIENCE_NANOS;
 
     private int tokenGeneration;
@@ -69,7 +72,7 @@ final class Login {
         return hasUser();
     }
 
-    /** What keeps the running login from succeeding. */
+    /** Returns the problem that keeps the running login from succeeding. */
     String obstacle() {
         if (asking.get()) {
             return "the supplier of the credentials has not returned";

@@ -36,17 +36,17 @@ import java.util.function.LongUnaryOperator;
 final class Messages {
     private static final int PAGE_BYTES = 8 << 20;
 
-    /** Bounds the surprise if the next values are much larger than those before. */
+    /** This limit bounds the size of a page if the next values are much larger than those before. */
     private static final int PAGE_KEYS_MAX = 16_000;
 
     private static final int FIRST_PAGE_KEYS = 1000;
 
-    /** What a key takes on the heap besides its name and its value, roughly. */
+    /** The approximate heap that an entry takes besides its key and its value. */
     private static final int ENTRY_BYTES = 160;
 
     private Messages() {}
 
-    /** The array must not change afterwards. */
+    /** Wraps the array without a copy. The array must not change afterwards. */
     static ByteString wrap(byte[] bytes) {
         return UnsafeByteOperations.unsafeWrap(bytes);
     }
@@ -185,14 +185,14 @@ final class Messages {
         return ENTRY_BYTES + version.key().length() + version.valueSize();
     }
 
-    /** Whether the application has left the size of the pages to the client. */
+    /** Returns whether the application has left the size of the pages to the client. */
     static boolean hasDefaultLimit(Query query) {
         return query.limit() == Query.NO_LIMIT;
     }
 
     /**
-     * The query after this page, sized by the page's bytes. etcd counts the whole rest of the range for each page, so
-     * many short pages cost it quadratic time.
+     * Returns the query after this page, sized by the page's bytes. etcd counts the whole rest of the range for each
+     * page, so many short pages cost it quadratic time.
      *
      * @param bytesMax the limit of a response
      */
@@ -206,7 +206,7 @@ final class Messages {
         });
     }
 
-    /** The query to try after this one has had a response that was too large. */
+    /** Returns the query to try after this one has had a response that was too large. */
     static Query shorterPage(Query query) {
         return query.limit(Math.min(FIRST_PAGE_KEYS, pageKeys(query) / 2));
     }
@@ -216,7 +216,7 @@ final class Messages {
                 result(TxnTrees.of(txn), response, response.getHeader().getRevision()));
     }
 
-    /** @param revision that of the outermost response, because etcd leaves it out of the inner ones */
+    /** @param revision the revision of the outermost response, because etcd leaves it out of the inner responses */
     static NestedTxn.Result result(NestedTxn txn, TxnResponse response, long revision) {
         List<TxnStep> ran = response.getSucceeded() ? txn.success() : txn.failure();
         List<Page> pages = new ArrayList<>();

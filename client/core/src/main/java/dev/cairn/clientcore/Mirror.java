@@ -18,8 +18,8 @@ import org.pcollections.TreePMap;
 
 /**
  * Follows the keys of a range in memory: it lists them, applies the events after that revision, and lists again when
- * those are compacted. Its views share their structure, so a change costs time logarithmic in the number of keys.
- * Confined to the client thread.
+ * these events are compacted. Its views share their structure, so a change costs time logarithmic in the number of
+ * keys. Confined to the client thread.
  */
 final class Mirror {
     private final Caller caller;
@@ -36,7 +36,7 @@ final class Mirror {
 
     /**
      * @param query the range, and the options for reading it
-     * @param onChange gets each new view, and the events that have led to it. There are none after a list
+     * @param onChange gets each new view, and the events that have led to it. A view that was listed has no events
      */
     Mirror(Caller caller, Query query, BiConsumer<View, List<Event>> onChange, Consumer<EtcdException> onFailure) {
         this.caller = caller;
@@ -45,7 +45,7 @@ final class Mirror {
         this.onFailure = onFailure;
     }
 
-    /** May be called again after a failure. */
+    /** Lists the keys and then follows them. This may be called again after a failure. */
     void start() {
         generation = caller.connection().generation();
         keyValues = TreePMap.empty(Keys::compare);
@@ -67,7 +67,7 @@ final class Mirror {
         });
     }
 
-    /** Whether the pages so far are from a cluster that has been replaced. */
+    /** Returns whether the pages so far are from a cluster that has been replaced. */
     private boolean isObsolete() {
         return generation != caller.connection().generation();
     }
@@ -149,12 +149,12 @@ final class Mirror {
         return version == null ? 0 : Messages.heapBytesOf(version);
     }
 
-    /** The failure to report if the first list is given up now. */
+    /** Returns the failure to report if the first list is given up now. */
     EtcdException unfinished(Reason reason, String why) {
         return listing == null ? new EtcdException(reason, why) : listing.unfinished(reason, why);
     }
 
-    /** Nothing is reported afterwards. Idempotent. */
+    /** Closes the mirror. Nothing is reported afterwards. Idempotent. */
     void close() {
         closed = true;
         if (listing != null) {

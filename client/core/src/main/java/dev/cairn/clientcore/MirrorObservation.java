@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The states of a range, taken from a {@link Mirror}. Changes that come faster than they are taken make one item.
  *
- * @param <T> what is reported of a view. An item that equals the one before is left out
+ * @param <T> the item that is reported for a view. An item that equals the one before is left out
  */
 final class MirrorObservation<T> implements ItemSource<T> {
     private final Mirror mirror;

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * own. So no caller can keep the news from another, by a timeout or by a stage that blocks. Thread-safe.
  */
 public final class Notice<T> {
-    /** More futures than these come from a loop that polls. It gets an unused one again, or it would fill the heap. */
+    /**
+     * Only a loop that polls asks for more futures than this. It gets an unused future again, or it would fill the
+     * heap.
+     */
     private static final int DISTINCT_MAX = 1024;
 
     private final CallbackPool callbacks;
@@ -51,7 +54,10 @@ public final class Notice<T> {
         }
     }
 
-    /** The first outcome counts. A later call tells those whom an error has kept the first from telling. */
+    /**
+     * Completes the futures. Only the first outcome counts, but a later call completes any futures that an error has
+     * kept the first call from completing.
+     */
     public void complete(@Nullable T value) {
         settle(future -> future.complete(value));
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The results of a query: it reads, waits for a change after the revision that it has read, and reads again. This suits
  * a query that selects a few keys, perhaps of a range that is too large for a {@link Mirror}.
  *
- * @param <T> what is reported of a page. An item that equals the one before is left out
+ * @param <T> the item that is reported for a page. An item that equals the one before is left out
  */
 final class Observation<T> implements ItemSource<T> {
     private final Caller caller;

@@ -16,7 +16,7 @@ abstract class Operation<T> {
     private @Nullable Operation<?> step;
     private boolean over;
 
-    /** An operation that succeeds at once. */
+    /** Returns an operation that succeeds at once. */
     static <T> Operation<T> of(T result) {
         return new Operation<>() {
             @Override
@@ -28,7 +28,7 @@ abstract class Operation<T> {
 
     abstract void begin();
 
-    /** Frees timers and streams. Runs once, however the operation ends. */
+    /** Frees timers and streams. This runs once, however the operation ends. */
     void cleanUp() {}
 
     final void start(Consumer<? super T> resultHandler, Consumer<EtcdException> failureHandler) {
@@ -43,7 +43,7 @@ abstract class Operation<T> {
         next.start(then, otherwise);
     }
 
-    /** The failure to report if the operation is given up now, for this reason. */
+    /** Returns the failure to report if the operation is given up now, for this reason. */
     EtcdException unfinished(Reason reason, String why) {
         return step == null ? new EtcdException(reason, why) : step.unfinished(reason, why);
     }

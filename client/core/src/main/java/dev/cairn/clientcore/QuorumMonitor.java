@@ -22,7 +22,7 @@ final class QuorumMonitor implements Activity {
     private final StateListeners listeners;
     private long confirmedNanos;
 
-    /** Null until the first check has an outcome. */
+    /** Whether the member has contact with a quorum. It is null until the first check has an outcome. */
     private @Nullable Boolean contact;
 
     QuorumMonitor(Connection connection) {

@@ -63,7 +63,7 @@ final class Renewal extends Operation<OptionalLong> {
     static final class Confirmations {
         private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-        /** The read that has not begun yet. No earlier one proves anything about the latest renewal. */
+        /** The read that has not begun yet. No earlier read proves anything about the latest renewal. */
         private @Nullable SharedRead next;
 
         private long earliestNanos;
@@ -86,7 +86,10 @@ final class Renewal extends Operation<OptionalLong> {
             };
         }
 
-        /** Reads overlap, because one that went to a dead leader must not delay the next. */
+        /**
+         * One read for several renewals. Reads overlap, because a read that went to a dead leader must not delay the
+         * next.
+         */
         private final class SharedRead {
             private final Set<Operation<MemberListResponse>> waiting = new LinkedHashSet<>();
             private final Caller caller;

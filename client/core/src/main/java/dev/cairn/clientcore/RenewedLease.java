@@ -108,7 +108,7 @@ final class RenewedLease implements Lease, Activity {
 
     private void renew() {
         if (!isAlive()) {
-            // Also after a close() that had no memory or stack left to tell this thread.
+            // This is also reached after a close() that had no memory or stack left to tell this thread.
             abort();
             return;
         }
@@ -160,7 +160,7 @@ final class RenewedLease implements Lease, Activity {
         return lost.newFuture();
     }
 
-    /** Runs the action when the lease is lost or released, which it must not be yet. */
+    /** Runs the action when the lease is lost or released, which must not have happened yet. */
     void atEnd(Runnable action) {
         endActions.add(action);
     }
@@ -176,14 +176,14 @@ final class RenewedLease implements Lease, Activity {
         }
     }
 
-    /** Whether this thread has closed the lease. */
+    /** Returns whether this thread has closed the lease. */
     boolean isReleasedBy(@Nullable Thread thread) {
         synchronized (lock) {
             return state == State.RELEASED && givenUpBy == thread;
         }
     }
 
-    /** The first end counts. Returns its time. */
+    /** Ends the lease unless it has ended before, and returns the time of its first end. */
     private long giveUp(State end) {
         synchronized (lock) {
             if (state == State.HELD) {
@@ -228,7 +228,7 @@ final class RenewedLease implements Lease, Activity {
             revoked.await(
                     sinceNanos + Caller.nanosOf(caller.timeout()) - connection.thread.now(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
-            // The revocation goes on.
+            // The revocation goes on in the background.
             Thread.currentThread().interrupt();
         }
     }

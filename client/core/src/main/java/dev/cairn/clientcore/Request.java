@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * the client thread: they call one of {@link #await}, {@link #awaitInterruptibly} and {@link #async}, once.
  */
 final class Request<T> implements Activity, Pending<T> {
-    /** A member queues no more than this either. */
+    /** The limit of open asynchronous calls. A member does not queue more requests than this either. */
     private static final int ASYNC_CALLS_MAX = 20_000;
 
     private static final long RECEIPT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -41,7 +41,7 @@ final class Request<T> implements Activity, Pending<T> {
     private final ClientThread.Timer timeout;
     private final CompletableFuture<T> outcome = new CompletableFuture<>();
 
-    // Set before the start.
+    // These fields are set before the request starts.
 
     private boolean async;
     private long dueNanos;
@@ -65,19 +65,22 @@ final class Request<T> implements Activity, Pending<T> {
         this.timeout = connection.thread.newTimer(this::timeOut);
     }
 
-    /** For a result that holds something. The action runs on the client thread if the caller does not take it. */
+    /**
+     * Sets the action that frees a result, such as a lock. It runs on the client thread if the caller does not take the
+     * result.
+     */
     Request<T> orDispose(Consumer<T> action) {
         disposal = action;
         return this;
     }
 
-    /** For an operation that keeps its own time limit. */
+    /** Sets when the request is due, for an operation that keeps its own time limit. */
     Request<T> dueAfter(Duration wait) {
         dueNanos = createdNanos + Caller.nanosOf(wait);
         return this;
     }
 
-    /** Counts what these operations write against the bound of asynchronous calls. */
+    /** Counts the bytes that these operations write against the bound of asynchronous calls. */
     Request<T> writing(List<? extends TxnStep> operations) {
         for (TxnStep each : operations) {
             bytes += each instanceof Op.Put put
@@ -206,7 +209,7 @@ final class Request<T> implements Activity, Pending<T> {
         }
     }
 
-    /** Frees a result that has not reached the application. Any thread. */
+    /** Frees a result that has not reached the application. Any thread may call this. */
     void dispose(T result) {
         connection.thread.execute(() -> Objects.requireNonNull(disposal).accept(result));
     }

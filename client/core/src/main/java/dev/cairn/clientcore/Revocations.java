@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Revokes leases, however long an outage takes. None is granted meanwhile. Confined to the client thread. */
+/**
+ * Revokes leases, however long an outage takes. No new lease is granted during an outage. Confined to the client
+ * thread.
+ */
 final class Revocations {
     private final Map<Operation<?>, Runnable> pending = new HashMap<>();
     private final List<Runnable> waiting = new ArrayList<>();

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 final class Scope {
     private final boolean root;
 
-    /** Null for a root. Also null once closed, so that only open clients keep their root reachable. */
+    /**
+     * The parent is null for a root. It is also null once this scope is closed, so that only open clients keep their
+     * root reachable.
+     */
     private volatile @Nullable Scope parent;
 
     private Scope(@Nullable Scope parent) {
@@ -31,12 +34,12 @@ final class Scope {
         return root;
     }
 
-    /** Whether this scope or one of its ancestors has been closed. */
+    /** Returns whether this scope or one of its ancestors has been closed. */
     boolean isClosed() {
         return !top().root;
     }
 
-    /** Closes a child. Returns its root, unless it was closed already. */
+    /** Closes a child scope. Returns its root, unless the child was closed already. */
     Optional<Scope> close() {
         Scope top = top();
         parent = null;

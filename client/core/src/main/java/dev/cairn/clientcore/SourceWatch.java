@@ -53,7 +53,7 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
             ready = item;
         } else {
             polls.remove().succeed(Optional.of(item));
-            // In a new task, or the stack would grow with the number of readers.
+            // This runs in a new task, or the stack would grow with the number of readers.
             connection.thread.execute(() -> {
                 if (failure == null) {
                     fetch();

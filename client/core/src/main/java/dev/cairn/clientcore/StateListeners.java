@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells listeners a state, and its changes. Each listener has one call at a time. A slow one skips to the latest state,
- * but always hears that the state was false meanwhile. The public methods are for any thread, and do not block.
+ * Tells listeners a state, and its changes. Each listener has one call at a time. A slow listener skips to the latest
+ * state, but always hears that the state was false meanwhile. The public methods are for any thread, and do not block.
  */
 public final class StateListeners {
     private final Connection connection;
@@ -39,7 +39,7 @@ public final class StateListeners {
         }
     }
 
-    /** The state may have changed. */
+    /** Tells the listeners the state, if it has changed. */
     public void changed() {
         connection.thread.execute(() -> {
             Boolean now = state.get();
@@ -53,7 +53,7 @@ public final class StateListeners {
         return listeners.isEmpty();
     }
 
-    /** Tells the listeners of these scopes false, and forgets them. */
+    /** Reports false to the listeners of these scopes, and removes them. */
     void dismiss(Predicate<Scope> ended) {
         listeners.values().removeIf(delivery -> {
             if (!ended.test(delivery.scope)) {

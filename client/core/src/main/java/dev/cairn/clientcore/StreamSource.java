@@ -8,7 +8,10 @@ import java.util.Deque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The items of a streaming call. It holds those of one response, and asks for the next when they are taken. */
+/**
+ * The items of a streaming call. It holds the items of one response, and asks for the next response when they are
+ * taken.
+ */
 abstract class StreamSource<Q, R, T> implements ItemSource<T>, Exchange.Handler<Q, R, R> {
     final Exchange<Q, R, R> exchange;
     final Deque<T> received = new ArrayDeque<>();
@@ -33,7 +36,7 @@ abstract class StreamSource<Q, R, T> implements ItemSource<T>, Exchange.Handler<
         }
     }
 
-    /** Call after each response. */
+    /** Gives the next item to a waiting reader. A subclass must call this after each response. */
     final void serve() {
         Consumer<T> waiting = reader;
         if (waiting != null && !received.isEmpty()) {

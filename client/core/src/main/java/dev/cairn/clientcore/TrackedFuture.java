@@ -10,11 +10,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The future of a {@link Handover}, or a stage at any distance from it. Reports what its caller does. Thread-safe. */
+/**
+ * The future of a {@link Handover}, or a stage at any distance from it. It reports what its caller does. Thread-safe.
+ */
 final class TrackedFuture<T> extends CompletableFuture<T> {
     private final Handover<?> handover;
 
-    /** Null unless this is a stage. */
+    /** The future on which this stage depends. It is null for the handover's own future. */
     private final @Nullable TrackedFuture<?> source;
 
     private final AtomicInteger trackedDependents = new AtomicInteger();
@@ -32,7 +34,7 @@ final class TrackedFuture<T> extends CompletableFuture<T> {
         return super.isDone();
     }
 
-    /** Whether a result that is delivered now would not reach this stage. */
+    /** Returns whether a result that is delivered now would not reach this stage. */
     boolean isCutOff() {
         for (TrackedFuture<?> stage = this; stage != null; stage = stage.source) {
             if (stage.hasEnded()) {
@@ -42,7 +44,10 @@ final class TrackedFuture<T> extends CompletableFuture<T> {
         return false;
     }
 
-    /** The untracked dependents are futures that wrap this one. */
+    /**
+     * Returns whether anybody waits for this future. Untracked dependents count, because they are futures that wrap
+     * this one.
+     */
     boolean isAwaited() {
         return accepts || waiters.get() > 0 || getNumberOfDependents() > trackedDependents.get();
     }
@@ -163,7 +168,10 @@ final class TrackedFuture<T> extends CompletableFuture<T> {
         }
     }
 
-    /** A result that is already on its way would have no owner. A stage cannot wait for it, because it may be slow. */
+    /**
+     * Ends a wait that has failed. A result that is already on its way is still returned, because it would have no
+     * owner otherwise. A stage does not wait for that result, because the stage may be slow.
+     */
     private <E extends Exception> T leaveOrFetch(E reason) throws E, ExecutionException {
         if (handover.leave() || source != null) {
             throw reason;

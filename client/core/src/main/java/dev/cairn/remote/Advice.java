@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /** Says which step towards a member has failed, and what a person can do about it. Stateless. */
 final class Advice {
-    /** Causes may form a cycle. */
+    /** The search through the causes of an exception is limited, because they may form a cycle. */
     private static final int CAUSES_MAX = 16;
 
     private Advice() {}
@@ -19,7 +19,7 @@ final class Advice {
         return "the name " + url.host() + " does not resolve; check its spelling and the name service";
     }
 
-    /** For a connection that has ended before the member's first answer. */
+    /** Returns the advice for a connection that has ended before the member's first answer. */
     static String forConnection(MemberUrl url, Status status) {
         Optional<TlsFailure> tls = TlsFailure.of(status.getCause());
         if (tls.isPresent()) {
@@ -59,7 +59,7 @@ final class Advice {
         };
     }
 
-    /** Adds to what a member has answered. */
+    /** Adds advice to the error text with which a member has answered. */
     static String forCall(String text) {
         if (is(text, EtcdError.NO_LEADER)) {
             return text + "; the member has no quorum: check that a majority of the members run and reach each other";

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 final class ClusterIdentity {
     static final int CONFIRMATIONS = 12;
 
-    /** Bounds what is remembered of a name whose addresses keep changing. */
+    /** This limit bounds the addresses that are remembered for a name whose addresses keep changing. */
     private static final int SIGHTINGS_MAX = 64;
 
     private enum Role {
@@ -55,7 +55,7 @@ final class ClusterIdentity {
     private final Map<MemberUrl, Voter> voters = new LinkedHashMap<>();
     private final boolean pinned;
 
-    /** Zero until a member has shown one. */
+    /** The ID of the client's cluster. It is zero until a member has shown an ID. */
     private long id;
 
     /** The highest revision in the greetings of the client's cluster. */
@@ -72,7 +72,10 @@ final class ClusterIdentity {
         return id;
     }
 
-    /** What is noted of an endpoint that the cluster has only advertised is dropped, because it has no vote. */
+    /**
+     * Returns the record of an endpoint. For an endpoint that the cluster has only advertised, the record is not kept,
+     * because such an endpoint has no vote.
+     */
     private Voter voter(MemberUrl url) {
         return Objects.requireNonNullElseGet(voters.get(url), Voter::new);
     }
@@ -85,7 +88,10 @@ final class ClusterIdentity {
         }
     }
 
-    /** The streak goes on, because a load balancer may give some connections to a server that is down. */
+    /**
+     * Notes a failed connection. The streak goes on, because a load balancer may give some connections to a server that
+     * is down.
+     */
     void unreachable(MemberUrl url, InetSocketAddress address) {
         voter(url)
                 .sightings
@@ -93,7 +99,7 @@ final class ClusterIdentity {
                         address, (key, last) -> new Sighting(last.cluster, last.revision, last.streak, false));
     }
 
-    /** Returns why this member must not be used. etcd's gRPC proxy shows no ID. */
+    /** Notes a greeting, and returns the reason if this member must not be used. etcd's gRPC proxy shows no ID. */
     Optional<String> greeted(MemberUrl url, InetSocketAddress address, ResponseHeader header) {
         if (pinned && header.getClusterId() == 0) {
             return Optional.of("the server shows no cluster ID, as a gRPC proxy does; use the members' endpoints,"
@@ -117,7 +123,7 @@ final class ClusterIdentity {
                                 + "; correct the endpoints, or wait until most of them serve the new cluster"));
     }
 
-    /** The client's cluster serves, so an endpoint that has shown another one is a stray. */
+    /** The client's cluster serves, so an endpoint that has shown another cluster is a stray. */
     void served() {
         for (Voter voter : voters.values()) {
             if (voter.mostlyShows(sighting -> sighting.cluster != id)) {
@@ -127,7 +133,7 @@ final class ClusterIdentity {
         }
     }
 
-    /** The endpoints that are not known to serve the client's cluster, if that may matter later. */
+    /** Returns the endpoints that are not known to serve the client's cluster, if that may matter later. */
     List<MemberUrl> unproven() {
         return pinned || id == 0
                 ? List.of()
@@ -136,7 +142,7 @@ final class ClusterIdentity {
                         .toList();
     }
 
-    /** Whether further connections may give this endpoint a vote. */
+    /** Returns whether further connections may give this endpoint a vote. */
     boolean awaitsConfirmation(MemberUrl url) {
         return !pinned
                 && voter(url).current().anyMatch(sighting -> sighting.cluster != id && sighting.streak < CONFIRMATIONS);
@@ -181,7 +187,7 @@ final class ClusterIdentity {
         return 2 * all.stream().filter(condition).count() > all.size();
     }
 
-    /** What is known of one given endpoint. */
+    /** The clusters that one given endpoint has shown. */
     private static final class Voter {
         final Map<InetSocketAddress, Sighting> sightings = new HashMap<>();
         List<InetSocketAddress> addresses = List.of();

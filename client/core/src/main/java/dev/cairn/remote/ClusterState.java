@@ -11,21 +11,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/** What a client has learnt of one cluster, from any of its members. Thread-safe. */
+/** The facts that a client has learnt about one cluster, from any of its members. Thread-safe. */
 final class ClusterState {
     private final AtomicLong revision = new AtomicLong();
 
-    /** That of the latest call that had one. Probes borrow it. */
+    /** The token of the latest call that had a token. Probes borrow it. */
     private final AtomicReference<String> token = new AtomicReference<>("");
 
     private final Consumer<ClusterState> onRollback;
 
-    /** @param onRollback hears that this cluster has lost revisions. Must not block */
+    /** @param onRollback is told when this cluster has lost revisions. It must not block */
     ClusterState(Consumer<ClusterState> onRollback) {
         this.onRollback = onRollback;
     }
 
-    /** The highest revision that a response has shown. */
+    /** Returns the highest revision that a response has shown. */
     long revision() {
         return revision.get();
     }
@@ -35,7 +35,10 @@ final class ClusterState {
         revision.accumulateAndGet(headerOf(response).getRevision(), Math::max);
     }
 
-    /** A linearizable call has shown less than was known before it began, so the cluster was restored from a backup. */
+    /**
+     * A linearizable call has shown a lower revision than was known before it began, so the cluster was restored from a
+     * backup.
+     */
     void reportRollback() {
         onRollback.accept(this);
     }
@@ -45,7 +48,7 @@ final class ClusterState {
         revision.set(shown);
     }
 
-    /** Empty for a response that shows no keys. */
+    /** Returns the header of a response. It is empty for a response that shows no keys. */
     static ResponseHeader headerOf(Object response) {
         if (response instanceof RangeResponse range) {
             return range.getHeader();

@@ -36,10 +36,10 @@ import org.jspecify.annotations.Nullable;
 final class Dialer {
     private static final Names NAMES = new SystemNames();
 
-    /** Bounds the connections for one name. They are chosen at random. */
+    /** At most this many addresses of one name are dialled. They are chosen at random. */
     private static final int ADDRESSES_MAX = 8;
 
-    /** Bounds what a watch buffers while its reader is slow. */
+    /** The flow-control window bounds the bytes that a watch buffers while its reader is slow. */
     private static final int WINDOW_BYTES = 1 << 20;
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
@@ -57,7 +57,9 @@ final class Dialer {
             1, (ThreadFactory) task -> threads.newThread("etcd-io", task), NioIoHandler.newFactory());
     final EventLoop loop = group.next();
 
-    /** A lookup cannot be interrupted, so each has a thread. There is at most one at a time for each endpoint. */
+    /**
+     * A lookup cannot be interrupted, so each lookup has a thread. At most one lookup runs at a time for each endpoint.
+     */
     private final ExecutorService lookups =
             Executors.newCachedThreadPool(task -> threads.newThread("etcd-lookup", task));
 
@@ -73,7 +75,7 @@ final class Dialer {
         this.responseBytesMax = (int) Math.min(Integer.MAX_VALUE, responseBytesMax);
     }
 
-    /** Does what blocks before a connection: it resolves the name anew, and gets the present TLS context. */
+    /** Does the work that blocks before a connection: it resolves the name anew, and gets the present TLS context. */
     void prepare(MemberUrl url, Consumer<Route> onLoop) {
         preparing.values().removeIf(CompletableFuture::isDone);
         var unused = preparing

@@ -19,9 +19,9 @@ import dev.cairn.proto.etcdserverpb.WatchResponse;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Puts a prefix before the keys of all requests, and takes it from those of their responses. Immutable. */
+/** Puts a prefix before the keys of all requests, and removes it from the keys of their responses. Immutable. */
 record KeyPrefix(Namespace keys) {
-    /** As a start, the first key. As an end, no limit. */
+    /** This key means the first key as the start of a range, and no limit as its end. */
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
     @SuppressWarnings("unchecked") // Each message keeps its class.

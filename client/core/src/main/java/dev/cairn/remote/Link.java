@@ -32,14 +32,16 @@ import org.jspecify.annotations.Nullable;
  * reach another cluster, and is a new link. Thread-safe.
  */
 final class Link implements Endpoint {
-    /** Allows for the pause between two probes, and for a move to another member. */
+    /** This limit allows for the pause between two probes, and for a move to another member. */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
 
     static final String OTHER_CLUSTER = "the connection now leads to another cluster";
 
     static final long RESPONSE_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
 
-    /** Many watches may catch up at once, so each gets less until it asks for fragments. */
+    /**
+     * Many watches may catch up at once, so each watch gets a lower limit on its responses until it asks for fragments.
+     */
     private static final CallOptions WHOLE_EVENTS =
             CallOptions.DEFAULT.withMaxInboundMessageSize((int) Math.min(64 << 20, RESPONSE_BYTES_MAX / 4));
 
@@ -73,7 +75,7 @@ final class Link implements Endpoint {
         this.renewals = new RenewalStreams(this, network);
     }
 
-    /** @param id what the member's greeting has shown; 0 for nothing */
+    /** @param id the cluster ID in the member's greeting; 0 if it has shown none */
     void expectCluster(long id) {
         clusterId = id;
     }
@@ -150,7 +152,7 @@ final class Link implements Endpoint {
         private final boolean serializable;
         private final long revisionBefore = cluster.revision();
 
-        /** Why the response is withheld, if it is. */
+        /** The reason why the response is withheld, or null. */
         private @Nullable String objection;
 
         Delivery(RemoteCall<Q, R> call, Q request, CallStream.Listener<R> listener) {
@@ -226,7 +228,7 @@ final class Link implements Endpoint {
         return SILENCE_MAX;
     }
 
-    /** @param problem what the latest probe has found; empty for nothing */
+    /** @param problem the problem that the latest probe has found; empty if there is none */
     void doubt(String problem) {
         doubt = problem;
     }

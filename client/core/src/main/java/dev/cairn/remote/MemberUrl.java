@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a member listens for clients.
+ * The URL at which a member listens for clients.
  *
  * @param host a name or an address, without brackets
  */

@@ -8,16 +8,16 @@ import java.util.function.Consumer;
 
 /** The clock, chance, names and connections of the transport. The simulation replaces them. Thread-safe. */
 interface Network {
-    /** Monotonic. */
+    /** Returns the time of a monotonic clock. */
     long nanoTime();
 
-    /** For use by the calling thread only. */
+    /** Returns a source of random numbers, which only the calling thread may use. */
     Random random();
 
     /** Runs the task on {@code etcd-io}, or drops it if the network is closed. */
     void execute(Runnable task);
 
-    /** Runs the task on {@code etcd-io} after this time. Call it on that thread. */
+    /** Runs the task on {@code etcd-io} after this time. Only that thread may call this. */
     Future<?> schedule(long nanos, Runnable task);
 
     /** See {@link Dialer#prepare}. */

@@ -40,19 +40,19 @@ final class Probe {
     /** An election is soon over, so a member without a leader is asked more often. */
     private static final long PAUSE_IN_DOUBT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A read is late after three times as long as the one before, but within these bounds. */
+    /** A read is late after three times as long as the previous read took, but within these bounds. */
     private static final long LATE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long LATE_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
     private static final int LATE_FACTOR = 3;
 
-    /** A connection is given up after this time without its first answer, or without that to a late read. */
+    /** A connection is given up after this time without its first answer, or without the answer to a late read. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
 
     /** Fewer bytes than these in one wait may be only the control frames of a proxy whose member is frozen. */
     private static final int BUSY_BYTES_MIN = 4096;
 
-    /** Data excuses a late read for this long. */
+    /** Arriving data excuses a late read for this long. */
     private static final long BUSY_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
 
     /** Responses that have waited in one queue may leave it in any order. */
@@ -88,7 +88,7 @@ final class Probe {
     }
 
     interface Listener {
-        /** The member has shown its cluster. Returns why it must not be used. */
+        /** The member has shown its cluster. Returns the reason if the member must not be used. */
         Optional<String> onGreeting(Probe probe, ResponseHeader header);
 
         /** The connection has ended before the member has shown its cluster. */
@@ -122,7 +122,7 @@ final class Probe {
     private final ClusterState cluster;
     private final Listener listener;
 
-    /** At most a read and its echo. */
+    /** The open calls of the probe: at most a read and its echo. */
     private final List<RemoteCall<?, ?>> calls = new ArrayList<>();
 
     private ProbeState state = ProbeState.GREETING;
@@ -132,7 +132,7 @@ final class Probe {
     private @Nullable Future<?> timer;
     private LongSupplier meter = () -> 0;
 
-    // These describe the latest read.
+    // These fields describe the latest read.
     private long sentNanos;
     private String token = "";
 
@@ -149,7 +149,7 @@ final class Probe {
         return health;
     }
 
-    /** What is wrong with the member, and what to do. Empty if nothing is known to be. */
+    /** Returns the member's problem, with advice. The text is empty if no problem is known. */
     String problem() {
         return problem;
     }
@@ -199,7 +199,7 @@ final class Probe {
     private void refused(Status status) {
         switch (status.getCode()) {
             case UNAUTHENTICATED, INVALID_ARGUMENT, PERMISSION_DENIED -> {
-                // The member has a leader, and another one would demand a login too.
+                // The member has a leader, and another member would demand a login too.
                 cluster.forgetToken(token);
                 listener.onLoginDue();
                 served();
@@ -265,7 +265,7 @@ final class Probe {
         }
     }
 
-    /** Exactly one of the two actions runs, unless the call is cancelled. */
+    /** Makes a call. Exactly one of the two actions runs, unless the call is cancelled. */
     private <Q, R> void ask(
             MethodDescriptor<Q, R> method,
             Metadata headers,

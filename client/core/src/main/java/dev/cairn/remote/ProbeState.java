@@ -3,8 +3,8 @@ package dev.cairn.remote;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link Probe} waits for. Each state sets a timer, which ends as the event {@code DATA} if the connection has
- * been delivering data meanwhile, and as {@code QUIET} otherwise.
+ * The states of a {@link Probe}, by what it waits for. Each state sets a timer, which ends as the event {@code DATA} if
+ * the connection has been delivering data meanwhile, and as {@code QUIET} otherwise.
  *
  * <p>The answer to a read can be late because it is queued behind other responses. But data alone does not show that
  * the member is well: one without a quorum still answers serializable reads. So the probe then sends an <i>echo</i>, a

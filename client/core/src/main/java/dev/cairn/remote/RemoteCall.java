@@ -26,8 +26,8 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
     private static final int SHORT_BYTES_MAX = 64 << 10;
 
     /**
-     * How gRPC describes a stream that HTTP/2 guarantees not to be processed (RFC 9113, section 8.7). It has no API for
-     * that. If it changes these texts, such writes end as {@code OUTCOME_UNKNOWN}, which is safe.
+     * With these texts, gRPC describes a stream that HTTP/2 guarantees not to be processed (RFC 9113, section 8.7). It
+     * has no API for that. If it changes these texts, such writes end as {@code OUTCOME_UNKNOWN}, which is safe.
      */
     private static final List<String> UNPROCESSED = List.of(
             "Abrupt GOAWAY closed sent stream. HTTP/2 error code: NO_ERROR",
@@ -35,10 +35,10 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
             "GOAWAY closed buffered stream",
             "RST_STREAM closed stream. HTTP/2 error code: REFUSED_STREAM");
 
-    /** How gRPC refuses a new stream on a connection that is going away. */
+    /** With this text, gRPC refuses a new stream on a connection that is going away. */
     private static final String GOING_AWAY = "GOAWAY shut down transport";
 
-    /** Runs on {@code etcd-io}. */
+    /** Receives the events of a call, on {@code etcd-io}. */
     interface Observer<R> {
         void onResponse(R response);
 
@@ -52,7 +52,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
     /** Whether each request has exactly one response. */
     private final boolean single;
 
-    /** Set when a connection has given the call a stream. Nothing was sent before. */
+    /** Whether a connection has given the call a stream. Nothing is sent before that. */
     private volatile boolean sent;
 
     private volatile boolean headersWritten;
@@ -126,14 +126,14 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
         }
     }
 
-    /** Counts the bytes of the call's whole connection. Ask after the first response. */
+    /** Returns the count of the bytes of the call's whole connection. It is available after the first response. */
     synchronized LongSupplier connectionMeter() {
         return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof MeteredAddress address
                 ? address::receivedBytes
                 : () -> 0;
     }
 
-    /** Whether a member may have acted on the request of a call that has ended so. */
+    /** Returns whether a member may have acted on the request of a call that has ended with this status. */
     boolean mayHaveRun(Status end) {
         String text = String.valueOf(end.getDescription());
         boolean refused =
@@ -141,7 +141,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
         return sent && (answering || !refused);
     }
 
-    /** Like {@link #offer}, but never drops the request. The caller bounds their number. */
+    /** Sends a request like {@link #offer}, but never drops it. The caller bounds the number of requests. */
     synchronized void send(Q request) {
         if (!ended) {
             answered = false;
@@ -219,7 +219,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
 
         @Override
         public void discard() {
-            // It holds only heap.
+            // The response holds only heap, so there is nothing to free.
         }
     }
 }

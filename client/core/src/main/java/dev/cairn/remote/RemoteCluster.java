@@ -49,7 +49,7 @@ public final class RemoteCluster implements Endpoints {
     private static final String UNANSWERED =
             "no answer to the connection yet; check the firewall, and whether the member is frozen";
 
-    /** Bounds the endpoints that are learnt from the cluster. */
+    /** This limit bounds the number of endpoints that are learnt from the cluster. */
     private static final int ADVERTISED_MAX = 64;
 
     /** The member pays for each check of a wrong password, so the pause between the probes' logins doubles. */
@@ -85,7 +85,7 @@ public final class RemoteCluster implements Endpoints {
     private volatile @Nullable Probe member;
     private @Nullable Search search;
 
-    // These begin anew when the cluster is replaced.
+    // These fields are reset when the cluster is replaced.
     private ClusterState cluster = new ClusterState(this::followRollback);
     private Survey survey;
     private volatile List<MemberUrl> urls;
@@ -152,7 +152,7 @@ public final class RemoteCluster implements Endpoints {
         return Backoff.nanosAfter(failures, network.random());
     }
 
-    /** Makes the transition, and ends or begins what the next state demands. */
+    /** Makes the transition, and ends or begins the work that the next state demands. */
     private void step(Event event) {
         state = state.after(event);
         Probe own = member;
@@ -249,7 +249,10 @@ public final class RemoteCluster implements Endpoints {
         reset("cluster " + Long.toHexString(identity.id()) + " has replaced " + former);
     }
 
-    /** A restore that keeps the ID uses the lost revisions again, so no watch or cache may resume. Any thread. */
+    /**
+     * A restore that keeps the ID uses the lost revisions again, so no watch or cache may resume. Any thread may call
+     * this.
+     */
     private void followRollback(ClusterState rolledBack) {
         network.execute(() -> {
             if (rolledBack == cluster && state != TransportState.CLOSED) {
@@ -279,7 +282,7 @@ public final class RemoteCluster implements Endpoints {
         }
     }
 
-    /** An endpoint that was given with TLS is never replaced by one without. The given ones always stay. */
+    /** An endpoint that was given with TLS is never replaced by one without. The given endpoints always stay. */
     private void follow(List<Member> members) {
         boolean secure = settings.endpoints().stream().anyMatch(MemberUrl::secure);
         Stream<MemberUrl> advertised = members.stream()

@@ -31,7 +31,10 @@ final class RenewalStreams {
     private static final long GATHERING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** No batch is split while this many are open. Splitting repeats renewals, which would overwhelm a busy member. */
+    /**
+     * No batch is split while this many batches are open. Splitting repeats renewals, which would overwhelm a busy
+     * member.
+     */
     private static final int SPLIT_BATCHES_MAX = BATCH_SIZE;
 
     private static final Status NOT_REACHED =
@@ -133,7 +136,7 @@ final class RenewalStreams {
 
         private Future<?> review;
 
-        /** Opens the stream with the first renewal. That one is never handed on, so gRPC may keep its headers. */
+        /** Opens the stream with the first renewal. That renewal is never handed on, so gRPC may keep its headers. */
         Batch(List<PendingRenewal> renewals) {
             unanswered = new ArrayList<>(renewals);
             own = new ArrayList<>(renewals);
@@ -168,7 +171,7 @@ final class RenewalStreams {
                 call.redirect("no renewal waits for this stream");
                 return;
             }
-            // The last renewal stays only if it is not behind one that was given up.
+            // The last renewal stays only if it is not behind a renewal that was given up.
             int staying = own.get(0) == unanswered.get(0) ? (own.size() + 1) / 2 : own.size() / 2;
             List<PendingRenewal> leaving = own.subList(staying, own.size());
             if (!leaving.isEmpty() && open.size() < SPLIT_BATCHES_MAX) {

@@ -11,12 +11,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Connects to the members while the client has none that serves. The endpoints begin one after the other, so a first
- * one that works is the only one that is dialled. Each then retries on its own, so one that hangs delays no other.
+ * Connects to the members while the client has none that serves. The endpoints begin one after the other, so if the
+ * first endpoint works, no other is dialled. Each endpoint then retries on its own, so one that hangs delays no other.
  *
- * <p>A connection whose member does not serve is replaced after a while, because a load balancer may give the next one
- * to another member. That while grows with the outage, which so causes no storm of handshakes. Confined to
- * {@code etcd-io}.
+ * <p>A connection whose member does not serve is replaced after some time, because a load balancer may give the next
+ * connection to another member. That time grows with the outage, so that a long outage causes no storm of handshakes.
+ * Confined to {@code etcd-io}.
  */
 final class Search {
     /** The head start of an endpoint, unless it fails sooner. */
@@ -28,7 +28,9 @@ final class Search {
     private static final long KEEP_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
     private static final int KEEP_DIVISOR = 3;
 
-    /** A connection without an answer may only be slow. So it is not replaced, but gets a second one beside it. */
+    /**
+     * A connection without an answer may only be slow. So it is not replaced, but gets a second connection beside it.
+     */
     private static final int CONNECTIONS_PER_ADDRESS = 2;
 
     /** The step of the {@link Backoff} while another cluster is being confirmed: 200 to 400 ms. */
@@ -64,7 +66,7 @@ final class Search {
         }
     }
 
-    /** Begins with the next endpoint now, because one before it has failed. */
+    /** Begins with the next endpoint now, because an earlier endpoint has failed. */
     void tryNext() {
         if (!untried.isEmpty()) {
             dial(untried.remove(), failuresBefore);
@@ -118,7 +120,7 @@ final class Search {
         });
     }
 
-    /** A candidate that belongs to the cluster and answers, if there is one. */
+    /** Returns a candidate that belongs to the cluster and answers, if there is one. */
     Optional<Probe> answering() {
         return candidates.stream()
                 .filter(probe -> probe.health() == Health.GREETED || probe.health() == Health.REFUSING)

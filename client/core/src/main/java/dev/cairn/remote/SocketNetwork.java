@@ -37,7 +37,7 @@ record SocketNetwork(Dialer dialer) implements Network {
 
     @Override
     public void prepare(MemberUrl url, Consumer<Dialer.Route> onLoop) {
-        // In a task of its own, because the dialer's future would swallow what it throws.
+        // The consumer runs in a task of its own, because the dialer's future would swallow what it throws.
         dialer.prepare(url, route -> execute(() -> onLoop.accept(route)));
     }
 

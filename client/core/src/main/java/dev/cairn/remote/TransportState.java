@@ -1,7 +1,7 @@
 package dev.cairn.remote;
 
 /**
- * Where a {@link RemoteCluster} stands. Its <i>member</i> gets the application's calls. A <i>candidate</i> is a
+ * The states of a {@link RemoteCluster}. Its <i>member</i> gets the application's calls. A <i>candidate</i> is a
  * connection of the {@link Search}.
  *
  * <pre>
@@ -35,7 +35,10 @@ enum TransportState {
     SERVED,
     REFUSED,
     UNANSWERED,
-    /** The engine gives up what it had in the former cluster. No call reaches the new one before that. */
+    /**
+     * The engine gives up its leases, revisions and tokens of the former cluster. No call reaches the new cluster
+     * before that.
+     */
     RESETTING,
     CLOSED;
 

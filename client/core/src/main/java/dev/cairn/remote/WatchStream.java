@@ -60,7 +60,7 @@ final class WatchStream {
     private long lastId = ALL;
     private OptionalLong progressNanos = OptionalLong.empty();
 
-    /** Whether a second watcher has been requested. No report of progress can be older than the first one. */
+    /** Whether a second watcher has been requested. No report of progress can be older than the first watcher. */
     private boolean joined;
 
     WatchStream(Link link, Network network, Metadata headers, boolean fragments) {
@@ -75,7 +75,10 @@ final class WatchStream {
         return pending.size() + registered.size();
     }
 
-    /** A response that is too large ends the whole stream, which must not hit those who have asked for fragments. */
+    /**
+     * Returns whether a watcher may join this stream. A response that is too large ends the whole stream, which must
+     * not hit watchers that have asked for fragments.
+     */
     boolean suits(String otherToken, boolean wantsFragments) {
         return token.equals(otherToken) && fragments == wantsFragments;
     }
@@ -162,7 +165,7 @@ final class WatchStream {
         createNext();
     }
 
-    /** Does nothing if the watcher has left already. */
+    /** Removes the watcher, unless it has left already. */
     void remove(Watcher watcher, Status why) {
         Registration registration = registered.remove(watcher);
         if (registration == null && !pending.remove(watcher)) {

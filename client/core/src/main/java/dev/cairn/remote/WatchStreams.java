@@ -12,11 +12,11 @@ import java.util.Optional;
 
 /**
  * Spreads the watches of one link over few streams, because proxies allow only about 100 on a connection. The first
- * watches get a stream each, and with it their own flow control. Further ones join the stream that has the fewest.
- * {@link #start} is for any thread; the state is confined to {@code etcd-io}.
+ * watches get a stream each, and with it their own flow control. Further watches join the stream that has the fewest
+ * watches. {@link #start} is for any thread; the state is confined to {@code etcd-io}.
  */
 final class WatchStreams {
-    /** A watch gets a stream beyond this number only if none has its token, which is a property of the stream. */
+    /** A watch gets a stream beyond this number only if no stream has its token, which is a property of the stream. */
     private static final int STREAMS = 32;
 
     private final Link link;

@@ -22,10 +22,10 @@ final class Watcher implements CallStream<WatchRequest> {
     private long backlogBytes;
     private boolean demanded = true;
 
-    /** Null before the watcher has joined one, and after it has left. */
+    /** The watcher's stream. It is null before the watcher has joined a stream, and after it has left. */
     private @Nullable WatchStream stream;
 
-    /** What the listener has yet to hear, after the backlog. */
+    /** The status that the listener gets after the backlog, once the watcher has ended. */
     private @Nullable Status ending;
 
     Watcher(Network network, WatchRequest creation, CallStream.Listener<WatchResponse> listener) {
@@ -38,7 +38,7 @@ final class Watcher implements CallStream<WatchRequest> {
         stream = joined;
     }
 
-    /** Whether the reader waits for a response. */
+    /** Returns whether the reader waits for a response. */
     boolean isWaiting() {
         return demanded;
     }

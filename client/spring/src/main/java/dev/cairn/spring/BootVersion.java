@@ -10,10 +10,10 @@ import org.springframework.context.annotation.ConfigurationCondition;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Says so if the application's Spring Boot is not supported. The checks are conditions, because Spring evaluates those
+ * Reports a version of Spring Boot that is not supported. The checks are conditions, because Spring evaluates those
  * before it looks at the types of beans, which fails obscurely on an older version. Immutable.
  *
- * @param text such as {@code 4.0.1}
+ * @param text the version, such as {@code 4.0.1}
  */
 record BootVersion(String text) {
     private static final int SUPPORTED = 4;
@@ -55,7 +55,7 @@ record BootVersion(String text) {
                 + text + ". " + advice;
     }
 
-    /** Matches or throws. It names a phase so that Spring evaluates it only once. */
+    /** This condition matches or throws. It names a phase so that Spring evaluates it only once. */
     static final class StarterCheck implements ConfigurationCondition {
         @Override
         public ConfigurationPhase getConfigurationPhase() {
@@ -69,7 +69,10 @@ record BootVersion(String text) {
         }
     }
 
-    /** Matches or throws. The bean's other conditions must be on its class, so that Spring evaluates them first. */
+    /**
+     * This condition matches or throws. The bean's other conditions must be on its class, so that Spring evaluates them
+     * first.
+     */
     static final class LockRegistryCheck implements Condition {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

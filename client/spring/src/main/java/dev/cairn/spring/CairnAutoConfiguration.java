@@ -108,7 +108,10 @@ public final class CairnAutoConfiguration {
         return () -> bundles.getBundle(name).createSslContext();
     }
 
-    /** This is no error, because tests replace beans and keep the application's properties. */
+    /**
+     * Warns of properties that no bean uses. They are no error, because tests replace beans and keep the application's
+     * properties.
+     */
     @Bean
     SmartInitializingSingleton cairnUnusedPropertiesWarning(
             CairnProperties properties, ConfigurableListableBeanFactory beans) {

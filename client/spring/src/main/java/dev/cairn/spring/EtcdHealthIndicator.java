@@ -7,8 +7,8 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
- * Is up while the client is in contact with a quorum. It reports what the listeners were told last, so a probe sends no
- * request and never blocks. Thread-safe.
+ * The indicator is up while the client is in contact with a quorum. It reports what the listeners were told last, so a
+ * probe sends no request and never blocks. Thread-safe.
  */
 final class EtcdHealthIndicator implements HealthIndicator, AutoCloseable {
     private final EtcdClient client;

@@ -56,7 +56,7 @@ final class EtcdLockRegistry implements LockRegistry<Lock> {
         Optional<dev.cairn.client.Lock> run() throws InterruptedException;
     }
 
-    /** Has no state of its own, so all instances with one name are the same lock. */
+    /** A lock has no state of its own, so all instances with one name are the same lock. */
     private final class NamedLock implements Lock {
         private final String name;
 

@@ -23,7 +23,7 @@ final class HolderWatches {
 
     private final Map<String, HolderWatch> byName = new ConcurrentHashMap<>();
 
-    /** Whether attempts with this wait use these watches. */
+    /** Returns whether attempts with this wait use these watches. */
     static boolean suit(Duration wait) {
         return wait.compareTo(WAIT_MIN) >= 0 && wait.compareTo(LIFETIME.dividedBy(2)) < 0;
     }

@@ -23,7 +23,7 @@ import java.util.Optional;
  * <p>Thread-safe. What it remembers decides only when an attempt queues, and never who holds a lock.
  */
 final class LockAttempts {
-    /** An attempt for a forgotten name queues at once. */
+    /** At most this many names are remembered. An attempt for a forgotten name queues at once. */
     private static final int NAMES_MAX = 4096;
 
     /** The client extends the shortest attempt to this time too. */
@@ -39,7 +39,7 @@ final class LockAttempts {
         this.client = client;
     }
 
-    /** Has the outcomes of {@link EtcdClient#tryLock}. */
+    /** Tries to take the lock, with the same outcomes as {@link EtcdClient#tryLock}. */
     Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException {
         Optional<Lock> acquired = hasFailed(name, wait) ? tryAfterHolder(name, wait) : client.tryLock(name, wait);
         remember(name, wait, acquired.isPresent());

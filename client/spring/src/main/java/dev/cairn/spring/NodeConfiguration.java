@@ -23,7 +23,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(EtcdNode.class)
 final class NodeConfiguration {
-    /** The other members need this one for their quorum, so it starts even if no bean uses it yet. */
+    /** The other members need this member for their quorum, so it starts even if no bean uses it yet. */
     @Bean(CairnAutoConfiguration.NODE)
     @Lazy(false)
     @Conditional(NodeIsConfigured.class)

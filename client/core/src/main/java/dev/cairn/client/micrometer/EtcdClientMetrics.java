@@ -30,7 +30,7 @@ public final class EtcdClientMetrics implements MeterBinder, AutoCloseable {
     private final Queue<Runnable> unbinding = new ConcurrentLinkedQueue<>();
 
     /**
-     * For a remote client, or that of a member in this JVM.
+     * Creates the binder for a remote client, or for the client of a member in this JVM.
      *
      * @param tags keys and values for every meter, which tell several clients in one registry apart
      */

@@ -15,13 +15,16 @@ import java.util.Optional;
 /** Saves the stream of a snapshot, on the calling thread and with two chunks in memory. Stateless. */
 final class SnapshotFile {
     interface Chunks {
-        /** Empty after the last chunk. */
+        /** Returns the next chunk. The result is empty after the last chunk. */
         Optional<ByteBuffer> next() throws InterruptedException;
     }
 
     private SnapshotFile() {}
 
-    /** Returns the size of the file. An earlier file stays as it is unless the new one is complete. */
+    /**
+     * Saves the chunks, and returns the size of the file. An earlier file stays as it is unless the new one is
+     * complete.
+     */
     static long save(Chunks chunks, Path file) throws IOException, InterruptedException {
         Path directory = file.toAbsolutePath().resolveSibling("");
         Path part = Files.createTempFile(directory, file.getFileName() + ".", ".part");
@@ -43,7 +46,7 @@ final class SnapshotFile {
         }
     }
 
-    /** The last chunk is the hash of the others. It belongs to the file, because a restore checks it again. */
+    /** The last chunk is the hash of the other chunks. It belongs to the file, because a restore checks it again. */
     private static void copy(Chunks chunks, FileChannel target) throws IOException, InterruptedException {
         MessageDigest digest = Digests.sha256();
         ByteBuffer last = ByteBuffer.allocate(0);

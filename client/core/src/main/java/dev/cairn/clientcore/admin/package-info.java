@@ -1,4 +1,7 @@
-/** Members, alarms, snapshots, users and roles. Read {@code AdminCalls} first. Any thread may call. */
+/**
+ * The client's calls for members, alarms, snapshots, users and roles. Read {@code AdminCalls} first. Any thread may
+ * make these calls.
+ */
 @NullMarked
 package dev.cairn.clientcore.admin;
 

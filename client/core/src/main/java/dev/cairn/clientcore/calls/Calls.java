@@ -15,16 +15,16 @@ import java.util.function.Function;
  * neither block nor throw. Thread-safe.
  */
 public interface Calls {
-    /** A request that does no harm if it runs twice. */
+    /** Prepares a request that does no harm if it runs twice. */
     <Q, R, T> Pending<T> repeatable(MethodDescriptor<Q, R> method, Q request, Function<R, T> conversion);
 
-    /** A read that a member answers without a leader. */
+    /** Prepares a read that a member answers without a leader. */
     <Q, R, T> Pending<T> localRead(MethodDescriptor<Q, R> method, Q request, Function<R, T> conversion);
 
-    /** A request that is repeated only if it was never sent, or was refused. */
+    /** Prepares a request that is repeated only if it was never sent, or was refused. */
     <Q, R, T> Pending<T> write(MethodDescriptor<Q, R> method, Q request, Function<R, T> conversion);
 
-    /** A write without a result. */
+    /** Prepares a write without a result. */
     default <Q, R> Pending<Void> write(MethodDescriptor<Q, R> method, Q request) {
         return write(method, request, response -> null);
     }
@@ -38,7 +38,7 @@ public interface Calls {
     /** Runs work that blocks on the callback pool. Completing the future interrupts it. */
     <T> CompletableFuture<T> offload(Callable<T> work);
 
-    /** The client's time limit for one call. */
+    /** Returns the client's time limit for one call. */
     Duration timeout();
 
     /** Rounds a TTL up, because leases count whole seconds. */

@@ -7,6 +7,6 @@ public interface Pending<T> {
     /** Waits for the result. An interrupt ends the call as its timeout does, and stays pending. */
     T await();
 
-    /** The future belongs to the caller. Completing it gives the call up. */
+    /** Starts the call and returns its future, which belongs to the caller. Completing it gives the call up. */
     CompletableFuture<T> async();
 }

@@ -1,4 +1,4 @@
-/** What the packages for administration and leases need of the client's engine. */
+/** The interfaces through which the packages for administration and leases use the client's engine. */
 @NullMarked
 package dev.cairn.clientcore.calls;
 

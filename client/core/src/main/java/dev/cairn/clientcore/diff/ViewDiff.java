@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one reader has not seen of a cache yet. However slow the reader is, this holds only the view that it has seen
- * last, and keys of that view or of the latest one. Confined to one thread.
+ * The changes of a cache that one reader has not seen yet. However slow the reader is, this holds only the view that it
+ * has seen last, and keys of that view or of the latest one. Confined to one thread.
  */
 public final class ViewDiff {
     private @Nullable View reported;
@@ -24,7 +24,7 @@ public final class ViewDiff {
     /** The keys that may differ; null if any may. */
     private @Nullable Set<String> touched;
 
-    /** @param events what has led to this view; empty if that is not known */
+    /** @param events the events that have led to this view; empty if they are not known */
     public void note(View latest, List<Event> events) {
         if (events.isEmpty() || touched == null || reported == null) {
             touched = null;
@@ -39,7 +39,7 @@ public final class ViewDiff {
         }
     }
 
-    /** Returns the first update in any case, and later ones if a key differs. */
+    /** Returns the first update in any case, and later updates only if a key differs. */
     public Optional<KeyCache.Update> take(View latest) {
         boolean first = reported == null;
         List<Event> events = merge(candidatesIn(reported), candidatesIn(latest), latest.revision());

@@ -7,19 +7,19 @@ public interface CallStream<Q> {
     /** The description of the status of a call that no member has seen. */
     String NOT_SERVING = "the member does not serve clients";
 
-    /** Runs on the transport's threads, and must not block. */
+    /** Receives the events of a call. It runs on the transport's threads, and must not block. */
     interface Listener<R> {
         /** The listener must read or discard the reply, also if it comes after {@link #onClose}. */
         void onReply(Reply<R> reply);
 
-        /** Called once. */
+        /** The call has ended. This is called once. */
         void onClose(Status status);
     }
 
-    /** Sends another request. It is dropped if the member has not taken the ones before. */
+    /** Sends another request. It is dropped if the member has not taken the earlier requests. */
     void offer(Q request);
 
-    /** Lets the next response of a stream come. The first one needs no such call. */
+    /** Lets the next response of a stream come. The first response needs no such call. */
     void next();
 
     /** Ends the call, unless it has ended. */

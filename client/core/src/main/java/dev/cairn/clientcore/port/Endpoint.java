@@ -21,10 +21,10 @@ public interface Endpoint {
     /** Runs the action if a quorum confirms that the member is up to date. A later check may replace this one. */
     void checkQuorum(Runnable onConfirmed);
 
-    /** How long the member may go without such a confirmation before it counts as cut off. */
+    /** Returns how long the member may go without such a confirmation before it counts as cut off. */
     Duration silenceMax();
 
-    /** Returns the message for the application, given what has gone wrong with a call to this member. */
+    /** Returns the message for the application, given the problem of a call to this member. */
     default String describe(String problem) {
         return problem;
     }

@@ -26,7 +26,7 @@ public final class Headers {
         return headers;
     }
 
-    /** Empty if the call has no token. */
+    /** Returns the token of a call, which is empty if the call has none. */
     public static String tokenOf(Metadata headers) {
         return Objects.requireNonNullElse(headers.get(TOKEN), "");
     }

@@ -1,4 +1,7 @@
-/** What the client needs of a transport. One implementation reaches a member in this JVM, the other the network. */
+/**
+ * The interfaces through which the client uses a transport. One implementation reaches a member in this JVM, the other
+ * the network.
+ */
 @NullMarked
 package dev.cairn.clientcore.port;
 

@@ -17,7 +17,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class Counters implements ClientStatistics {
     private final AtomicLongArray requests = new AtomicLongArray(RequestType.values().length);
 
-    /** Nanoseconds would overflow within months if thousands of requests are always open. */
+    /**
+     * The sums are in microseconds, because nanoseconds would overflow within months if thousands of requests are
+     * always open.
+     */
     private final AtomicLongArray requestMicros = new AtomicLongArray(RequestType.values().length);
 
     private final AtomicLongArray failures = new AtomicLongArray(Reason.values().length);

@@ -48,7 +48,7 @@ public final class TxnReads {
         return reaches(one, other.start()) && reaches(other, one.start());
     }
 
-    /** Whether the range ends after this key. */
+    /** Returns whether the range ends after this key. */
     private static boolean reaches(KeyRange range, byte[] key) {
         byte[] end = range.end();
         return end.length == 0

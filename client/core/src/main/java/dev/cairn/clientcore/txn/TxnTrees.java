@@ -21,7 +21,7 @@ public final class TxnTrees {
         return new NestedTxn(txn.conditions(), List.copyOf(txn.success()), List.copyOf(txn.failure()));
     }
 
-    /** Empty for a leaf. */
+    /** Returns the step as a transaction. The result is empty for a leaf. */
     public static Optional<NestedTxn> subtree(TxnStep step) {
         if (step instanceof Txn flat) {
             return Optional.of(of(flat));
@@ -33,7 +33,7 @@ public final class TxnTrees {
         return new TxnResult(result.succeeded(), result.revision(), result.pages(), result.deleted());
     }
 
-    /** The leaves of all branches. Those that run together are in the order in which they run. */
+    /** Returns the leaves of all branches. Leaves that run together are in the order in which they run. */
     public static List<TxnStep> leaves(NestedTxn txn) {
         List<TxnStep> leaves = new ArrayList<>();
         for (List<TxnStep> branch : List.of(txn.success(), txn.failure())) {
