@@ -1,9 +1,9 @@
 package dev.cairn.cluster.bootstrap;
 
 import dev.cairn.cluster.discovery.DiscoveryFailure;
-import dev.cairn.cluster.discovery.Registry;
 import dev.cairn.cluster.discovery.SrvDiscovery;
 import dev.cairn.cluster.discovery.V2Registry;
+import dev.cairn.cluster.discovery.V3Registry;
 import dev.cairn.cluster.peer.PeerQueries;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.DiscoverySettings;
@@ -133,13 +133,13 @@ final class InitialMembership {
             String text = InitialCluster.text(local);
             if (service.isPresent()) {
                 LOG.info("Bootstrapping cluster using v3 discovery.");
-                text = Registry.join(service.get(), services.loops(), self, text);
+                text = V3Registry.join(service.get(), services.loops(), self, text);
             } else {
                 LOG.info("Bootstrapping cluster using v2 discovery.");
                 text = V2Registry.join(config.discoveryUrl().orElseThrow(), self, text);
             }
             found = InitialCluster.parse(text);
-        } catch (DiscoveryFailure | V2Registry.Failed e) {
+        } catch (DiscoveryFailure e) {
             throw new DiscoveryException(String.valueOf(e.getMessage()), e);
         } catch (ConfigException e) {
             throw new DiscoveryException("discovery: invalid peer URL", e);

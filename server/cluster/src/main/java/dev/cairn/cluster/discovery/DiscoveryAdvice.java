@@ -1,5 +1,6 @@
 package dev.cairn.cluster.discovery;
 
+import dev.cairn.cluster.discovery.DiscoveryFailure.Reason;
 import dev.cairn.config.DiscoveryUrl;
 import dev.cairn.config.ServerConfig;
 import org.slf4j.Logger;
@@ -10,11 +11,10 @@ public final class DiscoveryAdvice {
 
     private DiscoveryAdvice() {}
 
-    /** @param failure has a {@link V2Registry.Failed} as its cause if the service has responded */
+    /** @param failure has a {@link DiscoveryFailure} as its cause if the service has responded */
     public static void write(Logger log, ServerConfig config, DiscoveryUrl discovery, Exception failure) {
-        V2Registry.Reason reason =
-                failure.getCause() instanceof V2Registry.Failed failed ? failed.reason() : V2Registry.Reason.OTHER;
-        if (reason == V2Registry.Reason.FULL && discovery.wantsProxy()) {
+        Reason reason = failure.getCause() instanceof DiscoveryFailure failed ? failed.reason() : Reason.OTHER;
+        if (reason == Reason.FULL && discovery.wantsProxy()) {
             log.atWarn()
                     .setMessage("discovery cluster is full; falling back to the v2 proxy is not supported")
                     .addKeyValue("fallback-proxy", "proxy")

@@ -95,20 +95,20 @@ class V2RegistryTest {
         return "{\"errorCode\":" + code + ",\"message\":\"m\",\"cause\":\"c\",\"index\":9}";
     }
 
-    private String join() throws V2Registry.Failed, InterruptedException {
+    private String join() throws DiscoveryFailure, InterruptedException {
         String url = "http://127.0.0.1:" + service.getAddress().getPort() + "/t";
         return V2Registry.join(new DiscoveryUrl(url, "", false), SELF, "a=http://127.0.0.1:1");
     }
 
-    private void assertFails(String message, V2Registry.Reason reason) {
+    private void assertFails(String message, DiscoveryFailure.Reason reason) {
         assertThatThrownBy(this::join)
                 .isInstanceOfSatisfying(
-                        V2Registry.Failed.class, e -> assertThat(e.reason()).isEqualTo(reason))
+                        DiscoveryFailure.class, e -> assertThat(e.reason()).isEqualTo(reason))
                 .hasMessage(message);
     }
 
     @Test
-    void shouldWaitForAllMembersAndKeepTheirOrder() throws V2Registry.Failed, InterruptedException {
+    void shouldWaitForAllMembersAndKeepTheirOrder() throws DiscoveryFailure, InterruptedException {
         String own = node("beef", "a=http://127.0.0.1:1", 7);
         expectSize("3");
         expectList(6, node("1", "b=http://127.0.0.1:2", 6));
@@ -130,7 +130,7 @@ class V2RegistryTest {
     }
 
     @Test
-    void shouldReadAgainWhenTheEventsAreNoLongerAvailable() throws V2Registry.Failed, InterruptedException {
+    void shouldReadAgainWhenTheEventsAreNoLongerAvailable() throws DiscoveryFailure, InterruptedException {
         String own = node("beef", "a=http://127.0.0.1:1", 7);
         expectSize("2");
         expectList(6);
@@ -147,7 +147,7 @@ class V2RegistryTest {
     void shouldNotRegisterWithAFullCluster() {
         expectSize("1");
         expectList(6, node("1", "b=http://127.0.0.1:2", 6));
-        assertFails("discovery: cluster is full", V2Registry.Reason.FULL);
+        assertFails("discovery: cluster is full", DiscoveryFailure.Reason.FULL);
     }
 
     @Test
@@ -157,7 +157,7 @@ class V2RegistryTest {
         expectCreate(201, CREATED);
         expectSize("1");
         expectList(8, node("beef", "a=http://127.0.0.1:1", 7), node("1", "b=http://127.0.0.1:2", 6));
-        assertFails("discovery: cluster is full", V2Registry.Reason.FULL);
+        assertFails("discovery: cluster is full", DiscoveryFailure.Reason.FULL);
     }
 
     @Test
@@ -165,11 +165,11 @@ class V2RegistryTest {
         expectSize("3");
         expectList(6);
         expectCreate(412, refusal(105));
-        assertFails("discovery: found duplicate id", V2Registry.Reason.DUPLICATE_ID);
+        assertFails("discovery: found duplicate id", DiscoveryFailure.Reason.DUPLICATE_ID);
     }
 
     @Test
-    void shouldRecogniseItsOwnKeyAfterALostResponse() throws V2Registry.Failed, InterruptedException {
+    void shouldRecogniseItsOwnKeyAfterALostResponse() throws DiscoveryFailure, InterruptedException {
         expectSize("1");
         expectList(6);
         expectCreate(503, "");
@@ -192,17 +192,17 @@ class V2RegistryTest {
         expectCreate(201, CREATED);
         expectSize("2");
         expectList(8, node("1", "a=http://127.0.0.1:2", 6), node("beef", "a=http://127.0.0.1:1", 7));
-        assertFails("discovery: found duplicate name", V2Registry.Reason.DUPLICATE_NAME);
+        assertFails("discovery: found duplicate name", DiscoveryFailure.Reason.DUPLICATE_NAME);
     }
 
     @Test
     void shouldRefuseAnInvalidRegistry() {
         expect(SIZE, 404, refusal(100), 5);
-        assertFails("discovery: size key not found", V2Registry.Reason.OTHER);
+        assertFails("discovery: size key not found", DiscoveryFailure.Reason.OTHER);
         expectSize("many");
-        assertFails("discovery: size key is bad", V2Registry.Reason.OTHER);
+        assertFails("discovery: size key is bad", DiscoveryFailure.Reason.OTHER);
         expect(SIZE, 200, "<html>", 0);
-        assertFails("discovery: bad discovery endpoint", V2Registry.Reason.OTHER);
+        assertFails("discovery: bad discovery endpoint", DiscoveryFailure.Reason.OTHER);
         assertThatThrownBy(() -> V2Registry.join(new DiscoveryUrl("127.0.0.1:1/t", "", false), SELF, "a=b"))
                 .hasMessage("discovery: invalid URL");
     }
