@@ -1,14 +1,12 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.config.CobraFlags;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.gotext.GoText;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.OptionSpec;
@@ -19,7 +17,7 @@ import picocli.CommandLine.ParameterException;
  * misread: the commands, then each flag with its value attached, then the arguments. Confined to one call.
  *
  * <p>Cobra first finds the command, and then gives all flags to it, wherever they stand. While it looks for the
- * command, a flag that it does not know yet is taken to have a value.
+ * command, a flag that it does not know yet is taken to have a value. {@link CobraFlags} then splits the flags.
  */
 final class CobraSyntax {
     /** Ends the flags in the rewritten line. No argument of a process can contain it. */
@@ -61,7 +59,7 @@ final class CobraSyntax {
     }
 
     /** Descends to the command that the words name, and returns the other words. */
-    private Deque<String> withoutCommands(String... words) {
+    private List<String> withoutCommands(String... words) {
         List<String> rest = new ArrayList<>(List.of(words));
         for (int at = firstArgument(rest); at >= 0; at = firstArgument(rest)) {
             String name = fullName(rest.get(at));
@@ -77,7 +75,7 @@ final class CobraSyntax {
                 command = next;
             }
         }
-        return new ArrayDeque<>(rest);
+        return rest;
     }
 
     /** Returns -1 if there is none before {@code --}. */
@@ -102,64 +100,40 @@ final class CobraSyntax {
         return matches.size() == 1 ? matches.get(0) : word;
     }
 
-    private void readFlags(Deque<String> words) {
-        if (command.getCommand() instanceof ForeignFlags && !"--".equals(words.peek())) {
+    private void readFlags(List<String> words) {
+        if (command.getCommand() instanceof ForeignFlags && words.indexOf("--") != 0) {
             helpFlag = words.contains("-h") || words.contains("--help");
             arguments.addAll(words);
             return;
         }
-        while (!words.isEmpty()) {
-            String word = words.remove();
-            if (word.equals("--")) {
-                arguments.addAll(words);
-                return;
-            } else if (word.startsWith("--")) {
-                int equals = word.indexOf('=');
-                readFlag(
-                        option(equals < 0 ? word : word.substring(0, equals)),
-                        equals < 0 ? null : word.substring(equals + 1),
-                        words);
-            } else if (word.startsWith("-") && word.length() > 1) {
-                readShortFlags(word, words);
+        CobraFlags line = new CobraFlags(words);
+        while (line.next()) {
+            OptionSpec option = option(line.name());
+            if (isBoolean(option)) {
+                readBoolean(option, line);
             } else {
-                arguments.add(word);
+                readValue(option.longestName(), line);
             }
         }
+        arguments.addAll(line.arguments());
     }
 
-    /** Several letters may share a dash. The rest of the word is the value of the first one that needs a value. */
-    private void readShortFlags(String word, Deque<String> following) {
-        for (int at = 1; at < word.length(); at++) {
-            OptionSpec option = option("-" + word.charAt(at));
-            String rest = word.substring(at + 1);
-            if (rest.length() > 1 && rest.startsWith("=")) {
-                readFlag(option, rest.substring(1), following);
-                return;
-            }
-            if (!rest.isEmpty() && !isBoolean(option)) {
-                readFlag(option, rest, following);
-                return;
-            }
-            readFlag(option, null, following);
+    private void readValue(String name, CobraFlags line) {
+        String value = line.value();
+        if (value == null) {
+            throw new ParameterException(command, "flag needs an argument: " + name);
         }
+        flags.add(name + "=" + value);
     }
 
-    private void readFlag(OptionSpec option, @Nullable String attached, Deque<String> following) {
+    private void readBoolean(OptionSpec option, CobraFlags line) {
         String name = option.longestName();
-        if (!isBoolean(option)) {
-            String value = attached == null ? following.poll() : attached;
-            if (value == null) {
-                throw new ParameterException(command, "flag needs an argument: " + name);
-            }
-            flags.add(name + "=" + value);
-            return;
+        String text = line.attached();
+        if (text == null && option.arity().max() > 0) {
+            // Unlike in Cobra, the flags of a restore may be followed by their value, as earlier releases allowed.
+            text = line.takeWordIf(word -> word.equalsIgnoreCase("true") || word.equalsIgnoreCase("false"));
         }
-        // Unlike in Cobra, the flags of a restore may be followed by their value, as earlier releases allowed.
-        String next = String.valueOf(following.peek());
-        boolean followed = attached == null
-                && option.arity().max() > 0
-                && (next.equalsIgnoreCase("true") || next.equalsIgnoreCase("false"));
-        boolean value = followed ? Boolean.parseBoolean(following.remove()) : attached == null || bool(name, attached);
+        boolean value = text == null || bool(name, text);
         if (option.usageHelp()) {
             helpFlag = value;
         } else {

@@ -1,5 +1,6 @@
 package dev.cairn.proxy.flags;
 
+import dev.cairn.config.CobraFlags;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.gotext.GoText;
@@ -8,15 +9,15 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An etcd command, such as {@code gateway}, whose only subcommand is {@code start}. Without a subcommand, or with
  * another one, the help is shown. Immutable.
  *
- * <p>Syntax: {@code --name=value} or {@code --name value}; booleans take a value only after an equals sign. Flags and
- * other words may be in any order; other words after {@code start} are ignored. {@code --} ends the flags. {@code -h}
- * is the only short flag.
+ * <p>The flags have the syntax of {@link CobraFlags}, and {@code -h} is the only short one. Arguments after
+ * {@code start} are ignored.
  */
 public final class StartCommand {
     private static final String HELP = "  -h, --help";
@@ -82,57 +83,39 @@ public final class StartCommand {
     private static boolean readFlags(List<String> arguments, Map<String, Flag> known, FlagValues values)
             throws ConfigException {
         boolean help = false;
-        int at = 0;
-        while (at < arguments.size()) {
-            String argument = arguments.get(at++);
-            if (argument.equals("--")) {
-                break;
-            }
-            if (argument.length() < 2 || argument.charAt(0) != '-') {
+        CobraFlags line = new CobraFlags(arguments);
+        while (line.next()) {
+            if (line.name().equals("--help") || line.name().equals("-h")) {
+                help = GoSyntax.bool(boolValue(line));
                 continue;
             }
-            if (argument.charAt(1) != '-') {
-                help |= shortFlags(argument);
-                continue;
-            }
-            String body = argument.substring(2);
-            if (body.startsWith("-") || body.startsWith("=")) {
-                throw new ConfigException("bad flag syntax: " + argument);
-            }
-            int equals = body.indexOf('=');
-            String flagName = equals < 0 ? body : body.substring(0, equals);
-            String value = equals < 0 ? null : body.substring(equals + 1);
-            if (flagName.equals("help")) {
-                help = value == null || GoSyntax.bool(value);
-                continue;
-            }
-            Flag flag = known.get(flagName);
-            if (flag == null) {
-                throw new ConfigException("unknown flag: --" + flagName);
-            }
-            if (value == null && flag.kind() == Flag.Kind.BOOL) {
-                value = "true";
-            }
+            Flag flag = find(line, known);
+            String value = flag.kind() == Flag.Kind.BOOL ? boolValue(line) : line.value();
             if (value == null) {
-                if (at == arguments.size()) {
-                    throw new ConfigException("flag needs an argument: --" + flagName);
-                }
-                value = arguments.get(at++);
+                throw new ConfigException("flag needs an argument: " + line.name());
             }
             put(values, flag, value);
         }
         return help;
     }
 
-    /** {@code -h} is the only one. */
-    private static boolean shortFlags(String argument) throws ConfigException {
-        for (int i = 1; i < argument.length(); i++) {
-            if (argument.charAt(i) != 'h') {
-                throw new ConfigException(
-                        "unknown shorthand flag: '" + argument.charAt(i) + "' in -" + argument.substring(i));
-            }
+    private static String boolValue(CobraFlags line) {
+        return Objects.requireNonNullElse(line.attached(), "true");
+    }
+
+    private static Flag find(CobraFlags line, Map<String, Flag> known) throws ConfigException {
+        String name = line.name();
+        if (!line.isLong()) {
+            throw new ConfigException("unknown shorthand flag: '" + name.charAt(1) + "' in " + line.text());
         }
-        return true;
+        if (name.equals("--") || name.startsWith("---")) {
+            throw new ConfigException("bad flag syntax: " + line.text());
+        }
+        Flag flag = known.get(name.substring(2));
+        if (flag == null) {
+            throw new ConfigException("unknown flag: " + name);
+        }
+        return flag;
     }
 
     private static void put(FlagValues values, Flag flag, String value) throws ConfigException {

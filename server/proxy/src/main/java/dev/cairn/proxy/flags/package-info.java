@@ -1,9 +1,9 @@
 /**
- * The command lines of the proxies: GNU flags with the syntax, messages and help of the library that etcd uses for
- * them. They differ from the flags of the server.
+ * The flags of the proxies: their types, and the messages and help of Cobra, the library that etcd uses for them. They
+ * differ from the flags of the server.
  *
- * <p>picocli is not used. It has other messages, and decides otherwise on {@code -hx}, {@code --help --unknown},
- * {@code --name --} and the order of errors. It could replace only the loop that splits the arguments.
+ * <p>{@link dev.cairn.config.CobraFlags} splits the command line, as it does for {@code etcdutl}. picocli is not used
+ * for the rest, because it has other messages, another help text and another order of errors.
  *
  * <p>Read first: {@link dev.cairn.proxy.flags.Flag} (the definition of one flag),
  * {@link dev.cairn.proxy.flags.StartCommand} (a command whose only subcommand is {@code start}),
