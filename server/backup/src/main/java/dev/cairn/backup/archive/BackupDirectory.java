@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * BACKUP-DIR/CLUSTER-FOUNDING/
- *                            one directory per founding. Earlier releases named it CLUSTER
+ *                            one directory per founding
  *   20261122T031500Z-0000000000000004711-0000000000000005120-tTIMELINE.db
  *                            full backup: time in UTC, newest revision, index of the last log entry, timeline
  *   MEMBER.part              a full backup that this member is writing, or has not finished
@@ -49,18 +49,13 @@ import org.jspecify.annotations.Nullable;
  *   archive/key              the ID of the key with which the last full backup was uploaded
  * </pre>
  *
- * <p>Earlier releases had no timelines. In place of {@code tTIMELINE} they wrote the ID of a <i>line</i>, which is an
- * archive without a gap. Their full backups name no line if the archive was switched off, and those of the oldest
- * releases name no index either. Earlier releases ignore files that name a timeline.
- *
  * <p>IDs have 16 hex digits and revisions have 19 decimal digits, so that names sort by their content. Files with other
- * names are neither read nor removed.
+ * names are neither read nor removed, unless they are of the {@link LegacyLayout}.
  */
 public final class BackupDirectory {
-    private static final Pattern FULL =
-            Pattern.compile("(\\d{8}T\\d{6}Z)-(\\d{19})(?:-(\\d{19}))?(?:-(t?)([0-9a-f]{16}))?\\.db");
+    private static final Pattern FULL = Pattern.compile("(\\d{8}T\\d{6}Z)-(\\d{19})-(\\d{19})-t([0-9a-f]{16})\\.db");
     private static final Pattern SEGMENT =
-            Pattern.compile("(\\d{19})-(t?)([0-9a-f]{16})-([0-9a-f]{16})-(\\d{1,18})(?:-(\\d{19})-(\\d{19}))?\\.log");
+            Pattern.compile("(\\d{19})-t([0-9a-f]{16})-([0-9a-f]{16})-(\\d{1,18})(?:-(\\d{19})-(\\d{19}))?\\.log");
     private static final Pattern FOUNDING = Pattern.compile("[0-9a-f]{16}(-[0-9a-f]{16})?");
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'");
 
@@ -88,11 +83,26 @@ public final class BackupDirectory {
      * @param time when the content was read, rounded up to a whole second
      * @param revision the newest revision in the backup
      * @param index the last log entry in the backup; 0 if the name does not include it
-     * @param line only segments of this line can continue the backup; empty if it was taken without an archive by an
-     *     earlier release
-     * @param timeline 0 for a file of an earlier release
+     * @param line only segments of this line can continue the backup; empty if none can
      */
     public record Full(Path file, Instant time, long revision, long index, OptionalLong line, long timeline) {
+        /** Returns null if a part of the name is out of range. */
+        static @Nullable Full parse(
+                Path file, String time, String revision, String index, OptionalLong line, long timeline) {
+            try {
+                Instant at = LocalDateTime.parse(time, TIME).toInstant(ZoneOffset.UTC);
+                Full full = new Full(file, at, number(revision), number(index), line, timeline);
+                return full.revision < 0 || full.index < 0 ? null : full;
+            } catch (DateTimeException e) {
+                return null;
+            }
+        }
+
+        /** See {@link LegacyLayout}. */
+        public boolean isLegacy() {
+            return timeline == LegacyLayout.NO_TIMELINE;
+        }
+
         public Position position() {
             return new Position(index, revision);
         }
@@ -107,7 +117,6 @@ public final class BackupDirectory {
      * A segment of the archive, as its file name describes it.
      *
      * @param after the segment contains revisions after this one
-     * @param timeline 0 for a file of an earlier release
      * @param created when the segment was created, by the clock of its writer. If a member creates two segments that
      *     begin at the same revision, the second has the higher value even if the clock was set back.
      * @param end where the segment ends; null if the name does not include it
@@ -122,6 +131,32 @@ public final class BackupDirectory {
             long created,
             @Nullable Position end,
             Position limit) {
+        /** Returns null if the first revision is out of range. */
+        static @Nullable Segment parse(
+                Path file,
+                String first,
+                long line,
+                long timeline,
+                String member,
+                String created,
+                @Nullable Position end) {
+            long after = number(first) - 1;
+            long memberId = Long.parseUnsignedLong(member, 16);
+            return after < 0
+                    ? null
+                    : new Segment(file, after, line, timeline, memberId, Long.parseLong(created), end, Position.OPEN);
+        }
+
+        /** See {@link LegacyLayout}. */
+        public boolean isLegacy() {
+            return timeline == LegacyLayout.NO_TIMELINE;
+        }
+
+        /** The ID that the name and the header have in the place of the timeline. */
+        long namedTimeline() {
+            return isLegacy() ? line : timeline;
+        }
+
         public Writer writer() {
             return new Writer(line, timeline, member);
         }
@@ -133,7 +168,7 @@ public final class BackupDirectory {
 
         /** The lowest name that a segment of the same writer and first revision has if it was created at that time. */
         String nameAt(long millis) {
-            return segmentStem(after, timeline == 0 ? hex(line) : 't' + hex(timeline), member, millis);
+            return segmentStem(after, (isLegacy() ? "" : "t") + hex(namedTimeline()), member, millis);
         }
 
         public Segment limitedTo(Position newLimit) {
@@ -142,7 +177,7 @@ public final class BackupDirectory {
 
         /** Returns this segment under the name that it has in a bucket, which includes its end. */
         public Segment uploaded(Position last) {
-            if (timeline == 0) {
+            if (isLegacy()) {
                 return this;
             }
             String name = stem() + '-' + decimal(last.revision()) + '-' + decimal(last.index()) + ".log";
@@ -156,8 +191,8 @@ public final class BackupDirectory {
     }
 
     /**
-     * A member within one timeline, or within one line of an earlier release. Each segment of a writer is complete up
-     * to the revision at which its next one begins, unless there is a gap.
+     * A member within one line and timeline. Each segment of a writer is complete up to the revision at which its next
+     * one begins, unless there is a gap.
      */
     public record Writer(long line, long timeline, long member) {}
 
@@ -240,15 +275,6 @@ public final class BackupDirectory {
     /** The name of the directory of the founding. */
     public String name() {
         return nameOf(path);
-    }
-
-    /**
-     * The last ID in the directory's name. Files of earlier releases have no timeline, so {@link History} uses this ID
-     * for them instead.
-     */
-    long id() {
-        String name = name();
-        return isFounding(name) ? Long.parseUnsignedLong(name.substring(name.length() - 16), 16) : name.hashCode();
     }
 
     /** The value of {@code --backup-dir}. */
@@ -340,7 +366,7 @@ public final class BackupDirectory {
 
     /** Whether a full backup or a segment could have this name. */
     public static boolean isBackup(String name) {
-        return FULL.matcher(name).matches() || SEGMENT.matcher(name).matches();
+        return FULL.matcher(name).matches() || SEGMENT.matcher(name).matches() || LegacyLayout.isBackup(name);
     }
 
     /** Whether the directory of a founding could have this name. */
@@ -348,8 +374,8 @@ public final class BackupDirectory {
         return FOUNDING.matcher(name).matches();
     }
 
-    /** Whether this name is a cluster ID without a founding ID, as earlier releases named their directories. */
-    public static boolean isUnlabelled(String name) {
+    /** Whether this name is a cluster ID without a founding ID. */
+    public static boolean isClusterId(String name) {
         return isFounding(name) && name.indexOf('-') < 0;
     }
 
@@ -382,25 +408,16 @@ public final class BackupDirectory {
     /** Parses a file name. Returns null if it is not the name of a segment. */
     public @Nullable Segment segmentNamed(String fileName) {
         Matcher name = SEGMENT.matcher(fileName);
-        long first = name.matches() ? revision(name.group(1)) : 0;
-        if (first <= 0) {
-            return null;
+        if (!name.matches()) {
+            return LegacyLayout.segmentNamed(archive, fileName);
         }
-        Position end = name.group(6) == null ? null : new Position(revision(name.group(7)), revision(name.group(6)));
+        Position end = name.group(5) == null ? null : new Position(number(name.group(6)), number(name.group(5)));
         if (end != null && (end.index() < 0 || end.revision() < 0)) {
             return null;
         }
-        long id = Long.parseUnsignedLong(name.group(3), 16);
-        boolean earlier = name.group(2).isEmpty();
-        return new Segment(
-                archive.resolve(fileName),
-                first - 1,
-                earlier ? id : COMMON_LINE,
-                earlier ? 0 : id,
-                Long.parseUnsignedLong(name.group(4), 16),
-                Long.parseLong(name.group(5)),
-                end,
-                Position.OPEN);
+        long timeline = Long.parseUnsignedLong(name.group(2), 16);
+        Path file = archive.resolve(fileName);
+        return Segment.parse(file, name.group(1), COMMON_LINE, timeline, name.group(3), name.group(4), end);
     }
 
     /** Parses a file name. Returns null if it is not the name of a full backup. */
@@ -408,30 +425,15 @@ public final class BackupDirectory {
     Full fullNamed(String fileName) {
         Matcher name = FULL.matcher(fileName);
         if (!name.matches()) {
-            return null;
+            return LegacyLayout.fullNamed(path, fileName);
         }
-        long revision = revision(name.group(2));
-        long index = name.group(3) == null ? 0 : revision(name.group(3));
-        if (revision < 0 || index < 0) {
-            return null;
-        }
+        long timeline = Long.parseUnsignedLong(name.group(4), 16);
         Path file = path.resolve(fileName);
-        try {
-            Instant time = LocalDateTime.parse(name.group(1), TIME).toInstant(ZoneOffset.UTC);
-            if (name.group(5) == null) {
-                return new Full(file, time, revision, index, OptionalLong.empty(), 0);
-            }
-            long id = Long.parseUnsignedLong(name.group(5), 16);
-            return name.group(4).isEmpty()
-                    ? new Full(file, time, revision, index, OptionalLong.of(id), 0)
-                    : new Full(file, time, revision, index, OptionalLong.of(COMMON_LINE), id);
-        } catch (DateTimeException e) {
-            return null;
-        }
+        return Full.parse(file, name.group(1), name.group(2), name.group(3), OptionalLong.of(COMMON_LINE), timeline);
     }
 
     /** Returns -1 when the 19 digits exceed the range of a revision. */
-    private static long revision(String digits) {
+    private static long number(String digits) {
         try {
             return Long.parseLong(digits);
         } catch (NumberFormatException e) {

@@ -6,8 +6,7 @@ import java.util.Map;
 /**
  * The backups of one cluster: the files of its last timeline and of all ancestors of that timeline. Immutable.
  *
- * @param id the last timeline. If only earlier releases wrote the branch, this is the last ID in the name of its
- *     directory.
+ * @param id the last timeline, or the ID that stands in for it in {@link LegacyBranches}
  * @param files the full backups and segments. A segment of an ancestor is limited to the part that belongs to this
  *     branch.
  * @param ends where the branch leaves each of its timelines; {@link Position#OPEN} for the last timeline
@@ -24,7 +23,9 @@ public record Branch(long id, Catalog files, Map<Long, Position> ends, String di
 
     /** Whether a file of this timeline and directory, with content at this position, belongs to the branch. */
     public boolean includes(BackupDirectory place, long timeline, Position position) {
-        return timeline == 0 ? contains(place.id()) : !position.exceeds(ends.getOrDefault(timeline, Position.ZERO));
+        return timeline == LegacyLayout.NO_TIMELINE
+                ? contains(LegacyLayout.timelineOf(place))
+                : !position.exceeds(ends.getOrDefault(timeline, Position.ZERO));
     }
 
     /** The newest revision that all these branches have in common; 0 if they have no common ancestor. */

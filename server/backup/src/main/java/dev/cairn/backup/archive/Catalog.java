@@ -80,8 +80,7 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
      * The full backup from which to restore this time. Among the files that were begun by that time, the latest one
      * selects a line, and the result is the newest full backup of that line up to that time.
      *
-     * <p>The result need not be the newest backup of all. Earlier releases wrote one line for each member's directory,
-     * so a bucket can have several lines, and a member may have continued an older one.
+     * <p>The result need not be the newest backup of all, because the {@link LegacyLayout} has several lines.
      */
     public Optional<Full> startFor(Instant time) {
         Map<OptionalLong, Instant> lastBegun = new HashMap<>();
@@ -122,7 +121,7 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
                         .toList());
     }
 
-    /** The files whose timeline matches the predicate. Files of earlier releases have the timeline 0. */
+    /** The files whose timeline matches the predicate. */
     public Catalog timelines(LongPredicate wanted) {
         return new Catalog(
                 fulls.stream().filter(full -> wanted.test(full.timeline())).toList(),

@@ -2,11 +2,7 @@ package dev.cairn.backup.archive;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
-import dev.cairn.storage.directory.Link;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,10 +11,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * Builds the tree of timelines in some backup directories, and finds its branches. Members and restores both use this
@@ -36,16 +30,8 @@ import java.util.stream.Collectors;
  * which share the files of A. If production had stayed in A, there would also be two branches, because A would have
  * files beyond revision 40, which X does not continue. If production had stayed in A and written nothing, X would look
  * like its successor. For that case, the writer of A records a {@link Marker.Conflict} when it sees X.
- *
- * <p><b>Files of earlier releases</b> name no timeline, so all such files in one directory are treated as one unit. The
- * unit is an ancestor of a cluster that later wrote to the same directory, or to a directory with a {@link Link} to it,
- * provided that none of its files is newer than the first full backup of that cluster. Otherwise the unit is a branch
- * of its own.
  */
 public final class History {
-    /** By how much the clocks of two members may differ during an upgrade. */
-    private static final Duration SKEW = Duration.ofMinutes(1);
-
     private final List<Inventory> directories;
     private final Catalog files;
     private final Set<Marker> markers = new HashSet<>();
@@ -54,8 +40,7 @@ public final class History {
     /** How far the files of each timeline reach. A timeline that has only a marker is at {@link Position#ZERO}. */
     private final Map<Long, Position> contents = new TreeMap<>(Long::compareUnsigned);
 
-    /** The time of the last record in each writer's last segment, for the files of earlier releases. */
-    private final Map<Path, Instant> earlierEnds = new HashMap<>();
+    private final LegacyBranches legacy;
 
     public History(List<Inventory> directories, SegmentEnds ends) throws IOException {
         this.directories = List.copyOf(directories);
@@ -69,16 +54,14 @@ public final class History {
                 contents.putIfAbsent(edge.timeline(), Position.ZERO);
             }
         }
-        Catalog named = files.timelines(timeline -> timeline != 0);
+        Catalog named = LegacyLayout.otherFiles(files);
         for (Full full : named.fulls()) {
             contents.merge(full.timeline(), full.position(), Position::max);
         }
         for (Segment segment : named.lastSegments()) {
             contents.merge(segment.timeline(), ends.of(segment), Position::max);
         }
-        for (Segment segment : files.timelines(timeline -> timeline == 0).lastSegments()) {
-            earlierEnds.put(segment.file(), ends.timeOf(segment));
-        }
+        legacy = new LegacyBranches(this.directories, files, markers, ends);
     }
 
     /** How far the files of a timeline reach. */
@@ -103,20 +86,8 @@ public final class History {
                         && branch.contains(conflict.other()));
     }
 
-    /**
-     * The conflict markers that earlier releases wrote when two clusters each wrote a line to one place. A marker
-     * counts only while both of its lines still have a full backup in the catalog.
-     */
-    public List<Marker.Conflict> lineConflicts(Catalog among) {
-        Set<OptionalLong> lines = among.timelines(timeline -> timeline == 0).fulls().stream()
-                .map(Full::line)
-                .collect(Collectors.toSet());
-        return markers.stream()
-                .filter(Marker.Conflict.class::isInstance)
-                .map(Marker.Conflict.class::cast)
-                .filter(conflict -> lines.contains(OptionalLong.of(conflict.timeline()))
-                        && lines.contains(OptionalLong.of(conflict.other())))
-                .toList();
+    LegacyBranches legacy() {
+        return legacy;
     }
 
     /** All branches, including abandoned ones. Each file is in at least one. */
@@ -134,18 +105,7 @@ public final class History {
                 found.add(branch(timeline));
             }
         }
-        List<Branch> earlier = new ArrayList<>();
-        for (Inventory directory : directories) {
-            long id = directory.directory().id();
-            if (!earlierFiles(directory).isEmpty() && found.stream().noneMatch(branch -> branch.contains(id))) {
-                earlier.add(withEarlier(id, earlierFiles(directory), Map.of(id, Position.OPEN), List.of(directory)));
-            }
-        }
-        for (Branch branch : earlier) {
-            if (earlier.stream().noneMatch(other -> other.contains(branch.id()) && !branch.contains(other.id()))) {
-                found.add(branch);
-            }
-        }
+        found.addAll(legacy.besides(found));
         return found;
     }
 
@@ -182,53 +142,8 @@ public final class History {
                 .sorted(Comparator.comparing((Inventory directory) -> !directory.mentions(Set.of(timeline)))
                         .thenComparing(directory -> directory.files().highestRevision(), Comparator.reverseOrder()))
                 .toList();
-        return withEarlier(timeline, files.upTo(ends), ends, used);
-    }
-
-    /**
-     * Builds a branch from its own files and the files of earlier releases that precede them.
-     *
-     * @param used the directories that contain the branch's own files, beginning with the one that was used last
-     */
-    private Branch withEarlier(long id, Catalog own, Map<Long, Position> ends, List<Inventory> used) {
-        Catalog all = own;
-        Map<Long, Position> allEnds = new HashMap<>(ends);
-        Set<Inventory> seen = new HashSet<>(used);
-        Deque<Inventory> left = new ArrayDeque<>(used);
-        while (!left.isEmpty()) {
-            Inventory directory = left.poll();
-            Catalog earlier = earlierFiles(directory);
-            if (!earlier.isEmpty() && precedes(earlier, own)) {
-                all = all.and(earlier);
-                allEnds.putIfAbsent(directory.directory().id(), Position.ZERO);
-            }
-            for (Inventory other : directories) {
-                if (directory.links().contains(Link.continues(other.directory().name())) && seen.add(other)) {
-                    left.add(other);
-                }
-            }
-        }
         String last = used.isEmpty() ? "" : used.get(0).directory().name();
-        return new Branch(id, all, allEnds, last, markers.contains(new Marker.Abandoned(id)));
-    }
-
-    private static Catalog earlierFiles(Inventory directory) {
-        return directory.files().timelines(timeline -> timeline == 0);
-    }
-
-    private boolean precedes(Catalog earlier, Catalog later) {
-        if (!lineConflicts(earlier).isEmpty()) {
-            return false;
-        }
-        if (later.fulls().isEmpty()) {
-            return true;
-        }
-        Full first = later.fulls().get(0);
-        Instant latest = first.time().plus(SKEW);
-        return earlier.highestRevision() <= first.revision()
-                && !earlier.newest().isAfter(latest)
-                && earlier.segments().stream()
-                        .noneMatch(segment ->
-                                earlierEnds.getOrDefault(segment.file(), latest).isAfter(latest));
+        boolean abandoned = markers.contains(new Marker.Abandoned(timeline));
+        return legacy.withAncestors(new Branch(timeline, files.upTo(ends), ends, last, abandoned), used);
     }
 }

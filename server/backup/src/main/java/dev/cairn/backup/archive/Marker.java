@@ -31,8 +31,7 @@ public sealed interface Marker {
 
     /**
      * The cluster that writes {@code timeline} was still running after {@code other} had begun, so {@code other}
-     * belongs to a clone. If the two IDs are equal, two copies of a running process have written that timeline. In a
-     * marker of an earlier release, the IDs are those of two lines that were written at the same time.
+     * belongs to a clone. If the two IDs are equal, two copies of a running process have written that timeline.
      */
     record Conflict(long timeline, long other) implements Marker {
         private static final Pattern NAME = Pattern.compile("conflict-([0-9a-f]{16})-([0-9a-f]{16})");

@@ -34,7 +34,7 @@ public record NewestState(
         // A segment that names a timeline can have a newer state only if it continues the newest full backup.
         Set<Segment> continuing = Set.copyOf(catalog.continuing(newest));
         List<Segment> usable = catalog.segments().stream()
-                .filter(segment -> segment.timeline() == 0 ? catalog.hasFullFor(segment) : continuing.contains(segment))
+                .filter(segment -> segment.isLegacy() ? catalog.hasFullFor(segment) : continuing.contains(segment))
                 .toList();
         long createdLast = usable.stream().mapToLong(Segment::created).max().orElse(0);
         long revision = newest.revision();

@@ -5,7 +5,7 @@ package dev.cairn.backup.archive;
  *
  * @param cluster the cluster that was archived
  * @param member the member that wrote the segment
- * @param timeline the timeline in which the segment was written; earlier releases have their line here
+ * @param timeline the timeline in which the segment was written
  * @param after all rows are after this revision
  * @param created milliseconds since 1970, by the member's clock
  */

@@ -53,7 +53,7 @@ public final class SegmentReader implements AutoCloseable {
         try {
             SegmentHeader found = ArchiveFormat.segmentHeader(bytes);
             if (found.after() != segment.after()
-                    || found.timeline() != (segment.timeline() == 0 ? segment.line() : segment.timeline())
+                    || found.timeline() != segment.namedTimeline()
                     || found.member() != segment.member()
                     || found.created() != segment.created()) {
                 throw new FormatException("segment header does not match the file name");

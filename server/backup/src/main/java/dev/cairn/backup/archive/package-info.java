@@ -13,6 +13,9 @@
  * original from its first start on, so it forms another <i>branch</i>. Files of different branches are never combined
  * (docs/internals/decisions/0037).
  *
+ * <p><b>Earlier releases.</b> {@link dev.cairn.backup.archive.LegacyLayout} describes their files, and leads to the
+ * other two classes that interpret them.
+ *
  * <p>The package has no threads and reads no clock, and depends neither on the server that writes backups nor on the
  * command that restores them.
  */

@@ -5,6 +5,7 @@ import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Inventory;
+import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.archive.Listing;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.config.BucketUrl;
@@ -28,12 +29,6 @@ import org.jspecify.annotations.Nullable;
  * Messages name files by their path at that place, not by that of a download. Confined to one thread.
  */
 public final class BackupSource {
-
-    /**
-     * Appended to a cluster ID, this suffix selects only the directory of earlier releases. No founding has the ID 0.
-     */
-    private static final String NO_FOUNDING = '-' + BackupDirectory.hex(0);
-
     private final BackupBucket top;
     private final String topPlace;
     private final String place;
@@ -110,7 +105,7 @@ public final class BackupSource {
     /** Whether the path does not exist, but ends with a cluster ID that selects backups in its parent directory. */
     public static boolean isSelector(Path path) {
         String name = String.valueOf(path.getFileName());
-        return !Files.exists(path) && BackupDirectory.isUnlabelled(name.replaceFirst(NO_FOUNDING + "$", ""));
+        return !Files.exists(path) && BackupDirectory.isClusterId(LegacyLayout.selectedBy(name));
     }
 
     private static BackupBucket bucketAt(Path directory, @Nullable Encryption encryption) {
@@ -127,8 +122,8 @@ public final class BackupSource {
     public Selection open(Path scratch, WorkProgress progress) throws IOException {
         Path root = local == null ? scratch : local;
         List<Listing> found = new ArrayList<>();
-        if (named != null && !BackupDirectory.isUnlabelled(named)) {
-            found.add(list(root, named.replaceFirst(NO_FOUNDING + "$", "")));
+        if (named != null && !BackupDirectory.isClusterId(named)) {
+            found.add(list(root, LegacyLayout.selectedBy(named)));
         } else {
             String cluster = named == null ? "" : named;
             for (String name : top.foundings()) {
@@ -201,6 +196,6 @@ public final class BackupSource {
 
     /** The command-line argument that selects only this directory. */
     String placeOf(String directory) {
-        return topPlace + '/' + directory + (BackupDirectory.isUnlabelled(directory) ? NO_FOUNDING : "");
+        return topPlace + '/' + LegacyLayout.selectorOf(directory);
     }
 }

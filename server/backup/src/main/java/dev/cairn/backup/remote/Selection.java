@@ -9,6 +9,8 @@ import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Coverage;
 import dev.cairn.backup.archive.History;
 import dev.cairn.backup.archive.Inventory;
+import dev.cairn.backup.archive.LegacyChecks;
+import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Position;
@@ -44,6 +46,7 @@ public final class Selection {
     private final Path root;
     private final WorkProgress progress;
     private final History history;
+    private final LegacyChecks legacy;
     private final List<Branch> branches;
 
     /** @param root the directory below which the files are read */
@@ -53,6 +56,7 @@ public final class Selection {
         this.root = root;
         this.progress = progress;
         this.history = new History(downloads.directories(), new SegmentEnds());
+        this.legacy = new LegacyChecks(history, downloads, progress, source::placeOf);
         this.branches = history.branches().stream()
                 .sorted(Comparator.comparing(branch -> branch.files().newest()))
                 .toList();
@@ -104,7 +108,8 @@ public final class Selection {
             }
         }
         List<Branch> containing = branches.stream()
-                .filter(branch -> branch.contains(id) || !lineOf(branch, id).isEmpty())
+                .filter(branch ->
+                        branch.contains(id) || !LegacyLayout.line(branch, id).isEmpty())
                 .toList();
         if (containing.size() != 1) {
             throw new ArchiveException(
@@ -116,10 +121,6 @@ public final class Selection {
     /** Whether a file or a marker names this timeline. */
     public boolean knows(long timeline) {
         return branches.stream().anyMatch(branch -> branch.contains(timeline));
-    }
-
-    private static Catalog lineOf(Branch branch, long line) {
-        return branch.files().timelines(timeline -> timeline == 0).lines(OptionalLong.of(line)::equals);
     }
 
     /**
@@ -188,13 +189,13 @@ public final class Selection {
     /**
      * Finds the files that restore a point in time, and makes them readable. See {@link PointInTime#find}.
      *
-     * @param id the branch that the operator has named, or a line of an earlier release
+     * @param id the branch that the operator has named, or a line of the {@link LegacyLayout}
      * @throws ArchiveException when the point cannot be restored, or when several branches may have it
      */
     public Found find(Target target, OptionalLong id, boolean withoutHash) throws IOException {
         if (id.isPresent()) {
             Branch branch = branchOf(id.getAsLong());
-            Catalog line = lineOf(branch, id.getAsLong());
+            Catalog line = LegacyLayout.line(branch, id.getAsLong());
             return find(branch, line.isEmpty() ? branch.files() : line, target, withoutHash);
         }
         List<Branch> abandoned = branches.stream().filter(Branch::abandoned).toList();
@@ -246,7 +247,7 @@ public final class Selection {
 
     private Found find(Branch branch, Catalog wanted, Target target, boolean withoutHash) throws IOException {
         Catalog files = downloads.usable(wanted, target instanceof Target.Latest, placeOf(branch));
-        refuseLineConflicts(branch, files);
+        legacy.refuseLineConflicts(branch, files);
         PointInTime way;
         try {
             way = PointInTime.find(
@@ -263,7 +264,7 @@ public final class Selection {
             refuseIfHidden(branch, files, way);
         }
         Inventory home = directoryOf(way.full());
-        refuseIfTwin(home, files, way);
+        legacy.refuseIfTwin(source.place(), downloads.directories(), home, files, way);
         List<String> notes = new ArrayList<>(way.notes());
         notes.addAll(source.notesOnOthers(downloads.directories()));
         String origin = home.links().stream()
@@ -287,53 +288,15 @@ public final class Selection {
      * directory, but has no full backup from which that newer state could be restored.
      */
     private void refuseIfHidden(Branch branch, Catalog files, PointInTime way) throws ArchiveException {
+        BackupDirectory home = directoryOf(way.full()).directory();
         for (Segment segment : files.segments()) {
-            // Earlier releases could leave the first segment of an unused line beside their full backups. Such a
-            // segment does not count.
-            boolean unused = segment.timeline() == 0
-                    && segment.file()
-                            .startsWith(directoryOf(way.full()).directory().path());
-            if (!unused && segment.after() > way.revision()) {
+            if (segment.after() > way.revision() && !LegacyChecks.mayBeUnused(segment, home)) {
                 throw new ArchiveException("the newest state cannot be restored: " + placeOf(branch)
                         + " reaches at least revision " + files.highestRevision()
                         + ", but has no full backup for it; choose an earlier one with --to-revision="
                         + way.revision());
             }
         }
-    }
-
-    /**
-     * Refuses the result if it contradicts the archive in a directory of an earlier release. The oldest releases named
-     * the directory by the cluster ID alone, so two clusters with the same ID shared it. A link to that directory
-     * therefore does not prove that this cluster wrote its files.
-     */
-    private void refuseIfTwin(Inventory home, Catalog files, PointInTime way) throws IOException {
-        for (Inventory other : downloads.directories()) {
-            Path path = other.directory().path();
-            if (!other.equals(home)
-                    && BackupDirectory.isUnlabelled(other.directory().name())
-                    && !RowComparison.agrees(files.among(file -> file.startsWith(path)), way, downloads, progress)) {
-                throw new ArchiveException(source.place() + " has backups of 2 clusters; specify one of them:\n  "
-                        + source.placeOf(other.directory().name()) + "\n  "
-                        + source.placeOf(home.directory().name()));
-            }
-        }
-    }
-
-    private void refuseLineConflicts(Branch branch, Catalog files) throws ArchiveException {
-        List<Marker.Conflict> conflicts = history.lineConflicts(files);
-        if (conflicts.isEmpty()) {
-            return;
-        }
-        StringBuilder text =
-                new StringBuilder(placeOf(branch) + " has backups of a cluster and of its copy; specify one of them:");
-        for (long line : List.of(conflicts.get(0).timeline(), conflicts.get(0).other())) {
-            Catalog own = lineOf(branch, line);
-            text.append("\n  --line=" + BackupDirectory.hex(line) + "  from "
-                    + own.fulls().get(0).time() + " to about " + own.newest() + ", revisions " + own.lowestRevision()
-                    + " to at least " + own.highestRevision());
-        }
-        throw new ArchiveException(text.toString());
     }
 
     /** A line for each branch, which begins with the flag that selects it. */

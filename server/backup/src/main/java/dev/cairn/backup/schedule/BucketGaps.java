@@ -3,6 +3,7 @@ package dev.cairn.backup.schedule;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Gap;
+import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.archive.SegmentEnds;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,7 +46,7 @@ final class BucketGaps {
      * @param settled false while the previous writer may still upload its last segments
      */
     Optional<Gap> update(Catalog files, SegmentEnds ends, long sealed, boolean settled) throws IOException {
-        Catalog named = files.timelines(timeline -> timeline != 0);
+        Catalog named = LegacyLayout.otherFiles(files);
         if (sealed == 0 || named.fulls().isEmpty() || named.segments().isEmpty()) {
             return Optional.empty();
         }

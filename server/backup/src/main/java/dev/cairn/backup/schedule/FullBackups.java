@@ -3,11 +3,11 @@ package dev.cairn.backup.schedule;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Catalog;
+import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.files.Directories;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.storage.directory.Link;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -322,7 +322,8 @@ final class FullBackups {
         if (archive != null) {
             archive.rollSegment();
         }
-        Path earlier = directory.top().resolve(Link.directoryOf(host.identity().clusterId()));
+        Path earlier =
+                directory.top().resolve(LegacyLayout.directoryOf(host.identity().clusterId()));
         if (Files.isDirectory(earlier)) {
             LOG.atWarn()
                     .setMessage("keeping backups of an earlier release; remove them when they are no longer needed")

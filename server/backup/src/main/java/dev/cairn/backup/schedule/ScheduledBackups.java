@@ -1,6 +1,7 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.Gap;
+import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.ServerConfig;
@@ -140,7 +141,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
      *     backups are then in the directory that is named by the cluster ID alone.
      */
     public static @Nullable Link openLink(Path log, long cluster, boolean upgraded) {
-        Link link = upgraded ? Link.continues(Link.directoryOf(cluster)) : null;
+        Link link = upgraded ? Link.continues(LegacyLayout.directoryOf(cluster)) : null;
         try {
             Link stored = Link.load(log);
             if (stored != null) {

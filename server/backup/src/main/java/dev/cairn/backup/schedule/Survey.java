@@ -7,6 +7,7 @@ import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.History;
 import dev.cairn.backup.archive.Inventory;
+import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.Position;
 import dev.cairn.backup.archive.SegmentEnds;
@@ -60,9 +61,9 @@ record Survey(Inventory found, History history, Branch own, List<Branch> others)
         return new Survey(found, history, own, others);
     }
 
-    /** The files of this member's branch, without those of earlier releases. */
+    /** The files of this member's branch, without those of the {@link LegacyLayout}. */
     Catalog current() {
-        return own.files().timelines(timeline -> timeline != 0);
+        return LegacyLayout.otherFiles(own.files());
     }
 
     /**

@@ -354,12 +354,12 @@ final class Uploads {
 
     /** The full backups in the bucket that are less than an interval older than this one, and could take its place. */
     private List<Full> recentFulls(Sides sides, Full full) {
-        if (archive == null || full.timeline() == 0 || key.needs(full.file())) {
+        if (archive == null || full.isLegacy() || key.needs(full.file())) {
             return List.of();
         }
         return sides.usable().fulls().stream()
                 .filter(stored ->
-                        stored.timeline() != 0 && !sides.stored().history().isMixed(stored.timeline()))
+                        !stored.isLegacy() && !sides.stored().history().isMixed(stored.timeline()))
                 .filter(stored -> !stored.position().exceeds(full.position())
                         && !stored.file().equals(full.file()))
                 .filter(stored -> !stored.time().isAfter(full.time()))
@@ -510,7 +510,7 @@ final class Uploads {
             if (isOpen(segment)) {
                 continue;
             }
-            if (segment.timeline() != 0 && segment.after() > reached) {
+            if (!segment.isLegacy() && segment.after() > reached) {
                 gap = new Gap(reached, segment.after(), Instant.ofEpochMilli(segment.created()));
                 break;
             }
@@ -548,7 +548,7 @@ final class Uploads {
                     .log();
         }
         upload(sides, segment.file(), segment.uploaded(checked.end()).file(), rate);
-        if (segment.timeline() != 0 && isWatching()) {
+        if (!segment.isLegacy() && isWatching()) {
             restorable.advance(
                     checked.time(),
                     Math.min(checked.end().revision(), segment.limit().revision()));
@@ -578,7 +578,7 @@ final class Uploads {
         if (newest == null) {
             return 0;
         }
-        return newest.timeline() == 0 ? newest.revision() : stored.reach(newest, local.ends(), Long.MAX_VALUE);
+        return newest.isLegacy() ? newest.revision() : stored.reach(newest, local.ends(), Long.MAX_VALUE);
     }
 
     /**
