@@ -4,10 +4,8 @@ import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
-import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
@@ -17,7 +15,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -27,8 +24,7 @@ import java.util.List;
  *   Message   1 type | 2 to | 3 from | 4 term | 5 logTerm | 6 index | 7 entries, repeated | 8 commit | 9 snapshot
  *             10 reject | 11 rejectHint | 12 context | 13 vote
  *   Entry     1 Type | 2 Term | 3 Index | 4 Data
- *   Snapshot  1 data | 2 metadata
- *   metadata  1 conf_state {1 voters, 2 learners, 3 voters_outgoing, 4 learners_next, 5 auto_leave} | 2 index | 3 term
+ *   Snapshot  1 data | 2 metadata, which is left to {@link SnapshotMetadataFormat}
  * </pre>
  *
  * <p>Written by hand because this is the hot path: an entry's data is copied only once, from the log's bytes to the
@@ -40,8 +36,6 @@ import java.util.List;
 public final class MessageFormat {
     /** Longer messages are refused, also by etcd. */
     static final int MESSAGE_BYTES_MAX = 512 << 20;
-
-    private static final int IDS_MAX = 4096;
 
     private static final int VARINT = 0;
     private static final int FIXED64 = 1;
@@ -152,7 +146,7 @@ public final class MessageFormat {
     }
 
     private static long sizeOf(Snapshot snapshot) {
-        long size = delimited(sizeOf(snapshot.metadata()));
+        long size = delimited(SnapshotMetadataFormat.encode(snapshot.metadata()).size());
         return snapshot.data().isEmpty()
                 ? size
                 : size + delimited(snapshot.data().size());
@@ -162,48 +156,7 @@ public final class MessageFormat {
         if (!snapshot.data().isEmpty()) {
             writeBytes(out, 1, snapshot.data());
         }
-        SnapshotMetadata metadata = snapshot.metadata();
-        writeTag(out, 2, BYTES);
-        writeVarint(out, sizeOf(metadata));
-        writeTag(out, 1, BYTES);
-        writeVarint(out, sizeOf(metadata.confState()));
-        write(metadata.confState(), out);
-        writeField(out, 2, metadata.index(), true);
-        writeField(out, 3, metadata.term(), true);
-    }
-
-    private static long sizeOf(SnapshotMetadata metadata) {
-        return delimited(sizeOf(metadata.confState())) + field(metadata.index(), true) + field(metadata.term(), true);
-    }
-
-    private static long sizeOf(ConfState state) {
-        return 2
-                + sizeOf(state.voters())
-                + sizeOf(state.learners())
-                + sizeOf(state.votersOutgoing())
-                + sizeOf(state.learnersNext());
-    }
-
-    private static long sizeOf(IdSet ids) {
-        long size = 0;
-        for (int i = 0; i < ids.size(); i++) {
-            size += field(ids.get(i), true);
-        }
-        return size;
-    }
-
-    private static void write(ConfState state, ByteBuf out) {
-        write(out, 1, state.voters());
-        write(out, 2, state.learners());
-        write(out, 3, state.votersOutgoing());
-        write(out, 4, state.learnersNext());
-        writeField(out, 5, state.autoLeave() ? 1 : 0, true);
-    }
-
-    private static void write(ByteBuf out, int field, IdSet ids) {
-        for (int i = 0; i < ids.size(); i++) {
-            writeField(out, field, ids.get(i), true);
-        }
+        writeBytes(out, 2, SnapshotMetadataFormat.encode(snapshot.metadata()));
     }
 
     private static void writeField(ByteBuf out, int field, long value, boolean always) {
@@ -336,67 +289,12 @@ public final class MessageFormat {
             if (tag == (1 << 3 | BYTES)) {
                 data = bytes(in, length(in, end));
             } else if (tag == (2 << 3 | BYTES)) {
-                metadata = metadata(in, length(in, end));
+                metadata = SnapshotMetadataFormat.decode(bytes(in, length(in, end)));
             } else {
                 skip(in, end, tag);
             }
         }
         return new Snapshot(data, metadata);
-    }
-
-    private static SnapshotMetadata metadata(ByteBuf in, int bytes) throws MalformedMessageException {
-        int end = in.readerIndex() + bytes;
-        ConfState state = ConfState.EMPTY;
-        long index = 0;
-        long term = 0;
-        while (in.readerIndex() < end) {
-            long tag = varint(in, end);
-            if (tag == (1 << 3 | BYTES)) {
-                state = confState(in, length(in, end));
-            } else if (tag == (2 << 3)) {
-                index = position(in, end);
-            } else if (tag == (3 << 3)) {
-                term = position(in, end);
-            } else {
-                skip(in, end, tag);
-            }
-        }
-        return new SnapshotMetadata(state, index, term);
-    }
-
-    private static ConfState confState(ByteBuf in, int bytes) throws MalformedMessageException {
-        int end = in.readerIndex() + bytes;
-        // The ids of each set, indexed by field number.
-        long[][] ids = new long[5][0];
-        boolean autoLeave = false;
-        while (in.readerIndex() < end) {
-            long tag = varint(in, end);
-            long field = tag >>> 3;
-            if (field >= 1 && field <= 4 && (tag & 7) == VARINT) {
-                ids[(int) field] = append(ids[(int) field], varint(in, end));
-            } else if (field >= 1 && field <= 4 && (tag & 7) == BYTES) {
-                int length = length(in, end);
-                int packedEnd = in.readerIndex() + length;
-                while (in.readerIndex() < packedEnd) {
-                    ids[(int) field] = append(ids[(int) field], varint(in, packedEnd));
-                }
-            } else if (tag == (5 << 3)) {
-                autoLeave = varint(in, end) != 0;
-            } else {
-                skip(in, end, tag);
-            }
-        }
-        return new ConfState(IdSet.of(ids[1]), IdSet.of(ids[2]), IdSet.of(ids[3]), IdSet.of(ids[4]), autoLeave);
-    }
-
-    /** A group has few members. The limit prevents malformed input from taking quadratic time. */
-    private static long[] append(long[] ids, long id) throws MalformedMessageException {
-        if (ids.length == IDS_MAX) {
-            throw new MalformedMessageException("more than " + IDS_MAX + " members");
-        }
-        long[] more = Arrays.copyOf(ids, ids.length + 1);
-        more[ids.length] = id;
-        return more;
     }
 
     private static MessageType messageType(long number) throws MalformedMessageException {
@@ -413,9 +311,12 @@ public final class MessageFormat {
         return EntryType.of((int) number);
     }
 
-    /** Reads a term or an index, which is never negative. */
     private static long position(ByteBuf in, int end) throws MalformedMessageException {
-        long value = varint(in, end);
+        return position(varint(in, end));
+    }
+
+    /** Checks a term or an index, which is never negative. */
+    static long position(long value) throws MalformedMessageException {
         if (value < 0) {
             throw new MalformedMessageException("term or index out of range: " + Long.toUnsignedString(value));
         }

@@ -12,6 +12,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -115,12 +116,29 @@ class MessageFormatTest {
             "3a7f", // an entry that extends beyond the end
             "0000", // field number zero
             "7b", // a group
+            "4a0d120b10ffffffffffffffffff01", // a snapshot with a negative index
+            "4a0412020a7f", // a snapshot whose members extend beyond the end
             "fa01ffffffffffffffffff01", // a negative length
         }) {
             assertThatThrownBy(() -> decode(HexFormat.of().parseHex(hex)))
                     .as(hex)
                     .isInstanceOf(MalformedMessageException.class);
         }
+    }
+
+    @Test
+    void shouldBoundTheMembersOfASnapshot() {
+        assertThatThrownBy(() -> decode(snapshotWithVoters(4097))).hasMessage("more than 4096 members");
+        assertThatThrownBy(() -> decode(snapshotWithVoters(200_000))).hasMessageContaining("metadata exceeds");
+    }
+
+    private static byte[] snapshotWithVoters(int count) {
+        var message = dev.cairn.proto.raftpb.Message.newBuilder();
+        message.getSnapshotBuilder()
+                .getMetadataBuilder()
+                .getConfStateBuilder()
+                .addAllVoters(Collections.nCopies(count, 1L));
+        return message.build().toByteArray();
     }
 
     @Test

@@ -278,6 +278,7 @@ class ModuleBordersTest {
                 .onlyDependOnClassesThat(resideInAnyPackage(
                                 "dev.cairn.peers..",
                                 "dev.cairn.raft.message",
+                                "dev.cairn.proto.raftpb",
                                 "dev.cairn.dns",
                                 "dev.cairn.failpoint",
                                 "dev.cairn.gotext",
