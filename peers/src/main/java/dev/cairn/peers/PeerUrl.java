@@ -1,5 +1,7 @@
 package dev.cairn.peers;
 
+import dev.cairn.gotext.GoText;
+import dev.cairn.gotext.HostPort;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -50,44 +52,21 @@ public record PeerUrl(boolean tls, boolean unixSocket, String host, int port, St
         return List.copyOf(urls);
     }
 
-    /**
-     * Parsed by hand: the JDK's parser returns no host for names that are not valid Internet host names, such as
-     * {@code etcd_1}.
-     */
     private static PeerUrl address(boolean tls, String text) {
-        int begin = text.indexOf("://") + "://".length();
-        int end = begin;
-        while (end < text.length() && "/?#".indexOf(text.charAt(end)) < 0) {
-            end++;
-        }
-        String given = text.substring(begin, end);
-        String authority = given.substring(given.lastIndexOf('@') + 1);
-        int colon = authority.lastIndexOf(':');
-        String host = colon < 0 ? "" : authority.substring(0, colon);
-        boolean bracketed = host.startsWith("[") && host.endsWith("]");
-        String name = bracketed ? host.substring(1, host.length() - 1) : host;
-        int port = colon < 0 ? 0 : port(authority.substring(colon + 1));
-        if (name.isEmpty()
-                || port == 0
-                || !bracketed && name.indexOf(':') >= 0
-                || name.chars().anyMatch(c -> c <= ' ')) {
+        HostPort parts = HostPort.parse(HostPort.inUrl(text, text.indexOf("://") + "://".length()));
+        if (parts == null
+                || parts.host().isEmpty()
+                || parts.host().chars().anyMatch(c -> c <= ' ')
+                || !parts.port().matches("[0-9]{1,5}")
+                || parts.number() == 0) {
             throw new IllegalArgumentException("peer URL must have a host and a port: " + text);
         }
-        return new PeerUrl(tls, false, name, port, text);
-    }
-
-    /** Returns 0 for an invalid port. */
-    private static int port(String digits) {
-        int port = digits.matches("[0-9]{1,5}") ? Integer.parseInt(digits) : 0;
-        return port <= 0xffff ? port : 0;
+        return new PeerUrl(tls, false, parts.host(), parts.number(), text);
     }
 
     /** The value of a request's {@code Host} header. */
     String authority() {
-        if (unixSocket) {
-            return "localhost";
-        }
-        return (host.indexOf(':') >= 0 ? '[' + host + ']' : host) + ':' + port;
+        return unixSocket ? "localhost" : GoText.joinHostPort(host, port);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.cairn.config;
 
 import dev.cairn.gotext.GoText;
+import dev.cairn.gotext.HostPort;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -111,43 +112,25 @@ public record EtcdUrl(String scheme, String host, int port, String text) impleme
     }
 
     private static EtcdUrl http(String scheme, String text) throws ConfigException {
-        String rest = text.substring(scheme.length() + 1);
-        String authority = "";
-        String path = rest;
-        if (rest.startsWith("//")) {
-            int end = 2;
-            while (end < rest.length() && "/?#".indexOf(rest.charAt(end)) < 0) {
-                end++;
-            }
-            authority = rest.substring(2, end);
-            path = rest.substring(end);
-        }
-        String hostPort = authority.substring(authority.lastIndexOf('@') + 1);
-        int split = hostPort.lastIndexOf(':');
-        boolean bracketed = hostPort.startsWith("[") && hostPort.indexOf(']') == split - 1;
-        String host = split < 0 ? hostPort : hostPort.substring(0, split);
-        String portText = split < 0 ? "" : hostPort.substring(split + 1);
+        int begin = scheme.length() + "://".length();
+        String hostPort = text.startsWith("://", scheme.length()) ? HostPort.inUrl(text, begin) : "";
+        int colon = hostPort.lastIndexOf(':');
+        String portText = colon < 0 ? "" : hostPort.substring(colon + 1);
         for (int i = 0; i < portText.length(); i++) {
             if (portText.charAt(i) < '0' || portText.charAt(i) > '9') {
                 throw new ConfigException("parse " + GoText.quote(text) + ": invalid port "
                         + GoText.quote(":" + portText) + " after host");
             }
         }
-        if (split < 0 || (!bracketed && host.indexOf(':') >= 0)) {
+        HostPort parts = HostPort.parse(hostPort);
+        if (parts == null) {
             throw new ConfigException("URL address does not have the form \"host:port\": " + text);
         }
-        int pathEnd = path.length();
-        for (int i = 0; i < path.length(); i++) {
-            if (path.charAt(i) == '?' || path.charAt(i) == '#') {
-                pathEnd = i;
-                break;
-            }
-        }
-        if (pathEnd > 0) {
+        if (text.startsWith("/", HostPort.authorityEnd(text, begin))) {
             throw new ConfigException("URL must not contain a path: " + text);
         }
         int port = portText.isEmpty() ? 0 : portText.length() > 9 ? Integer.MAX_VALUE : Integer.parseInt(portText);
-        return new EtcdUrl(scheme, bracketed ? host.substring(1, host.length() - 1) : host, port, text);
+        return new EtcdUrl(scheme, parts.host(), port, text);
     }
 
     private static EtcdUrl unix(String scheme, String text) {

@@ -5,6 +5,7 @@ import dev.cairn.config.Subcommand;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.HostPort;
 import dev.cairn.proxy.flags.Flag;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.proxy.flags.StartCommand;
@@ -86,8 +87,8 @@ public final class GatewayCommand implements Subcommand {
         if (backends.isEmpty()) {
             backends = new ArrayList<>();
             for (String endpoint : values.texts("endpoints")) {
-                String place = HostPort.withoutScheme(endpoint);
-                HostPort parsed = HostPort.parse(place);
+                String place = withoutScheme(endpoint);
+                HostPort parsed = HostPort.parseStrictly(place);
                 if (parsed == null) {
                     return CommandExit.withOutput("error parsing endpoint \"" + place + '"');
                 }
@@ -95,7 +96,7 @@ public final class GatewayCommand implements Subcommand {
             }
         }
         String listen = values.text("listen-addr");
-        HostPort listenAddress = HostPort.parse(listen);
+        HostPort listenAddress = HostPort.parseStrictly(listen);
         if (listenAddress == null) {
             return CommandExit.withOutput("failed to validate listen address: " + listen + "\n");
         }
@@ -126,6 +127,15 @@ public final class GatewayCommand implements Subcommand {
             return CommandExit.withOutput("no endpoints found\n");
         }
         return serve(new InetSocketAddress(ownAddresses.iterator().next(), listenAddress.number()), backends, values);
+    }
+
+    /** Returns the host and port of a URL; any other text is returned unchanged. */
+    static String withoutScheme(String endpoint) {
+        int scheme = endpoint.indexOf("://");
+        int begin = scheme + "://".length();
+        return scheme <= 0 || HostPort.authorityEnd(endpoint, begin) == begin
+                ? endpoint
+                : HostPort.inUrl(endpoint, begin);
     }
 
     /** Whether a connection to the address may arrive at a listener. A wildcard stands for all of this machine's. */

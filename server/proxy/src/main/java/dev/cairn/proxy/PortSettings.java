@@ -11,6 +11,7 @@ import dev.cairn.dns.Names;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.gotext.GoText;
+import dev.cairn.gotext.HostPort;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.transport.tls.SelfSignedCertificate;
 import java.nio.file.Path;
@@ -84,7 +85,7 @@ record PortSettings(FlagValues values, Names names) {
     private SelfSignedCertificate selfSigned(String address) throws TlsException {
         SelfSignedCertificate certificate =
                 new SelfSignedCertificate(Path.of(values.text("data-dir"), "fixtures", "proxy"));
-        HostPort place = HostPort.parse(address);
+        HostPort place = HostPort.parseStrictly(address);
         certificate.makeIfMissing(
                 place == null ? List.of() : List.of(place.host()), values.number("self-signed-cert-validity"));
         return certificate;
@@ -104,7 +105,7 @@ record PortSettings(FlagValues values, Names names) {
     /** The address to listen on, with its host resolved to an IP address. */
     private String address() throws ConfigException {
         String given = values.text("listen-addr");
-        HostPort parts = HostPort.parse(given);
+        HostPort parts = HostPort.parseStrictly(given);
         if (parts == null) {
             throw new ConfigException("listen tcp: address " + given + ": missing port in address");
         }

@@ -1,4 +1,4 @@
-package dev.cairn.proxy;
+package dev.cairn.gotext;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,10 +15,17 @@ class HostPortTest {
     }
 
     @Test
-    void shouldDropSchemes() {
-        assertThat(HostPort.withoutScheme("https://host:1/path")).isEqualTo("host:1");
-        assertThat(HostPort.withoutScheme("host:1")).isEqualTo("host:1");
-        assertThat(HostPort.withoutScheme("http://")).isEqualTo("http://");
+    void shouldRefuseStrayBracketsOnlyIfStrict() {
+        assertThat(HostPort.parse("a]:1")).isEqualTo(new HostPort("a]", "1"));
+        assertThat(HostPort.parseStrictly("a]:1")).isNull();
+        assertThat(HostPort.parseStrictly("[::1]:1")).isEqualTo(new HostPort("::1", "1"));
+    }
+
+    @Test
+    void shouldFindHostAndPortInAUrl() {
+        assertThat(HostPort.inUrl("http://user:a@b@etcd_1:1/c@d", 7)).isEqualTo("etcd_1:1");
+        assertThat(HostPort.inUrl("http://[::1]:1?query", 7)).isEqualTo("[::1]:1");
+        assertThat(HostPort.inUrl("http://", 7)).isEmpty();
     }
 
     @Test
