@@ -155,8 +155,6 @@ public final class EtcdServer implements AutoCloseable {
         QueueMetrics queues = new QueueMetrics(resources.metrics.cairn);
         core.register(queues);
         resources.peers.register(queues);
-        logins.register(queues);
-        resources.pools.register(queues);
         resources.host.loops().pools().forEach(queues::register);
     }
 
@@ -357,7 +355,6 @@ public final class EtcdServer implements AutoCloseable {
         resources.tracing.close();
         extensions.forEach(Extension::close);
         resources.incoming.close();
-        logins.close();
 
         store().flusher().beginClose();
         threads.flush.stop();

@@ -9,7 +9,6 @@ import dev.cairn.member.Replication;
 import dev.cairn.member.access.InitialRoot;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ResponseHeaders;
-import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.rpc.AuthService;
 import dev.cairn.rpc.PasswordLogin;
 import dev.cairn.rpc.TracedProposer;
@@ -19,32 +18,22 @@ import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.Requesters;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /** Checks and hashes passwords for the services. Created by one thread; the parts that it returns are thread-safe. */
-final class Logins implements AutoCloseable {
+final class Logins {
     /** The size of the cache of verified passwords, which saves the hash at repeated logins. */
     private static final int REMEMBERED_PASSWORDS_MAX = 1000;
-
-    /** Enough for one login of each of many connections, besides those of a few that send a lot. */
-    private static final int WAITING_MAX = 8192;
 
     private final AccessControl control;
     private final PasswordHasher hasher;
     private final PasswordVerifier verifier;
-
-    /** Hashing takes tens of milliseconds by design. Half of the cores stay free for all other work. */
-    private final ExecutorService passwords;
-
     private final FairExecutor inTurn;
 
     Logins(ServerResources resources, AccessControl control) {
         this.control = control;
         hasher = resources.hasher;
-        passwords = resources.threadOwner.newPool(
-                "etcd-password", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), WAITING_MAX);
-        inTurn = new FairExecutor(passwords);
+        inTurn = new FairExecutor(resources.pools.passwords);
         verifier = new PasswordVerifier(hasher, resources.random, REMEMBERED_PASSWORDS_MAX);
     }
 
@@ -61,7 +50,7 @@ final class Logins implements AutoCloseable {
 
     /** @param proposer has the permissions of root */
     InitialRoot initialRoot(String password, Proposer proposer) {
-        return new InitialRoot(password, hasher, control.users()::snapshot, proposer, passwords);
+        return new InitialRoot(password, hasher, control.users()::snapshot, proposer, inTurn.of(this));
     }
 
     /** Whether a caller with this password of root, or with none, could add a member through the client port. */
@@ -88,15 +77,5 @@ final class Logins implements AutoCloseable {
     AdminHandlers.Users forV2() {
         Requesters requesters = new Requesters(control.users(), control.access(), verifier, inTurn);
         return new AdminHandlers.Users(control.users(), requesters, hasher, inTurn.of(requesters));
-    }
-
-    void register(QueueMetrics queueMetrics) {
-        queueMetrics.register("etcd-password", passwords);
-    }
-
-    /** Accepts no more passwords. */
-    @Override
-    public void close() {
-        passwords.shutdown();
     }
 }

@@ -16,6 +16,7 @@ import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.meter.MemberMeter;
+import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.member.repair.Supervisor;
 import dev.cairn.memory.MemoryPlan;
@@ -91,7 +92,7 @@ final class ServerResources {
         this.host = host;
         bucket = ScheduledBackups.openBucket(config);
         threadOwner = host.loops().threads();
-        pools = new WorkerPools(threadOwner);
+        pools = new WorkerPools(threadOwner, new QueueMetrics(metrics.cairn));
         waitingReads = new WaitingReads(memory.account(MemoryUse.RESPONSES), pools.readers);
         threads = new MemberThreads(host.loops(), alone, host.onFailure());
         StorageMeter storageMeter = new StorageMeter(metrics);

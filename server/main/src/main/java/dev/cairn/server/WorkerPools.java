@@ -4,12 +4,29 @@ import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.FairReads;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.threads.ThreadOwner;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 
-/** The thread pools that the parts of a member share; see {@code docs/internals/threads.md}. Thread-safe. */
+/**
+ * The thread pools that the parts of a member share; see {@code docs/internals/threads.md}. Creating a pool also shows
+ * its queue in the metrics and says how it ends. Created and shut down by one thread; the pools are thread-safe.
+ */
 final class WorkerPools {
     /** More than one, because one may wait for a long reader of an old store. */
     private static final int STORE_THREADS = 2;
+
+    /** Enough for one login of each of many connections, besides those of a few that send a lot. */
+    private static final int PASSWORDS_WAITING_MAX = 8192;
+
+    /** What {@link #shutdown} does to a pool. */
+    private enum End {
+        /** Its tasks may finish. Closing the store waits for running reads, and admits no new ones. */
+        DRAIN,
+        INTERRUPT,
+        /** The pool is still needed, and ends with the log. */
+        WITH_LOG
+    }
 
     final ExecutorService segments;
     final FairReads readers;
@@ -19,38 +36,54 @@ final class WorkerPools {
     final ExecutorService profiler;
     final ExecutorService scrapes;
     final ExecutorService storeWork;
+    final ExecutorService passwords;
 
-    WorkerPools(ThreadOwner threads) {
-        segments = threads.newPool("etcd-segment", 1);
-        readers = new FairReads(threads, NanoClock.SYSTEM);
-        probes = threads.newPool("etcd-probe", 1);
-        fullScans = threads.newPool("etcd-slow", 1);
-        backups = threads.newPool("etcd-backup", 1);
-        profiler = threads.newPool("etcd-profile", 1);
-        scrapes = threads.newPool("etcd-scrape", 1);
-        storeWork = threads.newPool("etcd-store", STORE_THREADS);
+    private final QueueMetrics queues;
+    private final ThreadOwner owner;
+    private final List<Runnable> stops = new ArrayList<>();
+
+    WorkerPools(ThreadOwner owner, QueueMetrics queues) {
+        this.owner = owner;
+        this.queues = queues;
+        segments = pool("etcd-segment", 1, End.WITH_LOG);
+        readers = readers();
+        probes = pool("etcd-probe", 1, End.DRAIN);
+        fullScans = pool("etcd-slow", 1, End.DRAIN);
+        backups = pool("etcd-backup", 1, End.DRAIN);
+        profiler = pool("etcd-profile", 1, End.INTERRUPT);
+        scrapes = pool("etcd-scrape", 1, End.DRAIN);
+        storeWork = pool("etcd-store", STORE_THREADS, End.DRAIN);
+        passwords = passwords();
     }
 
-    void register(QueueMetrics queueMetrics) {
-        queueMetrics.register("etcd-segment", segments);
-        queueMetrics.register("etcd-read", readers);
-        queueMetrics.register("etcd-probe", probes);
-        queueMetrics.register("etcd-slow", fullScans);
-        queueMetrics.register("etcd-backup", backups);
-        queueMetrics.register("etcd-profile", profiler);
-        queueMetrics.register("etcd-scrape", scrapes);
-        queueMetrics.register("etcd-store", storeWork);
+    private FairReads readers() {
+        FairReads reads = new FairReads(owner, NanoClock.SYSTEM);
+        queues.register("etcd-read", reads);
+        stops.add(reads::shutdown);
+        return reads;
     }
 
-    /** Shuts down all pools but {@link #segments}, which ends with the log. */
+    /** Hashing takes tens of milliseconds by design. Half of the cores stay free for all other work. */
+    private ExecutorService passwords() {
+        String name = "etcd-password";
+        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        return register(name, owner.newPool(name, threads, PASSWORDS_WAITING_MAX), End.DRAIN);
+    }
+
+    private ExecutorService pool(String name, int threads, End end) {
+        return register(name, owner.newPool(name, threads), end);
+    }
+
+    private ExecutorService register(String name, ExecutorService pool, End end) {
+        queues.register(name, pool);
+        if (end != End.WITH_LOG) {
+            stops.add(end == End.INTERRUPT ? pool::shutdownNow : pool::shutdown);
+        }
+        return pool;
+    }
+
+    /** Shuts down all pools but {@link #segments}. */
     void shutdown() {
-        // Running reads may finish: closing the store waits for them and admits no new ones.
-        readers.shutdown();
-        probes.shutdown();
-        fullScans.shutdown();
-        backups.shutdown();
-        storeWork.shutdown();
-        scrapes.shutdown();
-        profiler.shutdownNow();
+        stops.forEach(Runnable::run);
     }
 }
